@@ -110,7 +110,7 @@ class Lab:
 
     @property
     def is_connected(self) -> bool:
-        """Whether provd knows members of the cluster from the start."""
+        """Whether provd knows nodes of the cluster from the start."""
         return any(spec.register and spec.hostname for spec in self.specs)
 
     def machine(self, spec: LabMachine, *, pace: float, say: Callable[[str], None] | None) -> Machine:
@@ -149,7 +149,7 @@ class Lab:
         return httpx.AsyncClient(base_url=self.public_url, headers=headers, trust_env=False, timeout=60)
 
     def nodes(self, say: Callable[[str], None]) -> list[ClusterNode]:
-        """The cluster members that are not machines of this lab."""
+        """The cluster nodes that are not machines of this lab."""
         cluster = Cluster.open(self.cluster_dir)
         nodes = cluster.read().nodes
         return [
@@ -179,7 +179,7 @@ def prepare(
     """Create a lab for provd on 127.0.0.1 and `port`. Raises FileExistsError if there already is one.
 
     The cluster has `nodes` nodes in addition to those in `specs`: pve1 at `CLUSTER_IP`, pve2 at the next
-    address, and so on. With no member at all, there is no cluster, and provd can create one. `trusted` gives
+    address, and so on. With no node at all, there is no cluster, and provd can create one. `trusted` gives
     provd an API token and an SSH key in addition to the password. With `own_images`, provd serves the
     installer, as it does for real machines.
     """

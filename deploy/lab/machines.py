@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 class LabMachine:
     """A machine of the lab. `register` is False for the one that provd has to discover.
 
-    Machines with a `hostname` are cluster members from the start.
+    Machines with a `hostname` are cluster nodes from the start.
     """
 
     mac: str
@@ -39,7 +39,7 @@ ALL_NODES = (
     LabMachine(mac="02:00:00:00:00:05", ip="127.77.0.1", server_type="nuc", register=True, hostname="pve1"),
     LabMachine(mac="02:00:00:00:00:06", ip="127.77.0.2", server_type="nuc", register=True, hostname="pve2"),
 )
-"""A cluster of which every member is a machine that provd can rebuild."""
+"""A cluster of which every node is a machine that provd can rebuild."""
 
 BARE = tuple(evolve(machine, register=True, hostname=None) for machine in MACHINES)
 """The same machines without a system, for a lab without a cluster."""

@@ -16,5 +16,5 @@ def as_new_installation(lab: Lab) -> None:
     (lab.directory / "server-types.yaml").unlink()
     lab.iso.unlink(missing_ok=True)
     for spec in lab.specs:
-        if spec.hostname is not None:  # Members that were installed by hand boot from their disks.
+        if spec.hostname is not None:  # Nodes that were installed by hand boot from their disks.
             lab.machine(spec, pace=0, say=None).boot_order.put_first(DISK)

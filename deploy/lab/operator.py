@@ -103,7 +103,7 @@ class Operator:
             response.raise_for_status()
         for machine, spec in zip(self.machines, self.specs, strict=True):
             if not spec.register:
-                if spec.hostname is None:  # Members start with the lab.
+                if spec.hostname is None:  # Nodes start with the lab.
                     self._power_on(machine)
                 continue
             wanted: dict[str, object] = {

@@ -1,8 +1,8 @@
 """Measures the memory and the disk space that saved files take: `python tests/benchmarks/saved_files.py`.
 
-A real provd reads a simulated member over OpenSSH. The member has 63 MiB of random programs in
+A real provd reads a simulated node over OpenSSH. The node has 63 MiB of random programs in
 /usr/local/bin, and random files of 64 MiB in /opt. provd takes three snapshots with one small change each,
-makes four plans at once, and rebuilds the member with everything.
+makes four plans at once, and rebuilds the node with everything.
 
 - *memory*: the most resident memory that the daemon has had since its start (VmHWM)
 - *database*: the pages of provd.db that are in use

@@ -1,15 +1,15 @@
 """Measures how long provd itself lets an operation wait: `python tests/benchmarks/waiting.py [--steps]`.
 
-Simulated machines that answer at once get a rebuild, a renewal and a rolling update. Each member has a guest
+Simulated machines that answer at once get a rebuild, a rollout and a rolling update. Each node has a guest
 and an HA service. The step rows give the time of each step, and these parts of it count as provd's own:
 
     pauses    the last pause of each loop that polls, in provd or in its scripts, and each fixed pause
     logins    each SSH login to an address after the first one of the operation
-    between   the time from the end of one member's operation to the start of the next one
+    between   the time from the end of one node's operation to the start of the next one
 
 The rest is the work of the machines, and processor time.
 
-With `--downloads`, it updates one member and then five from a slow repository, and adds up how long their
+With `--downloads`, it updates one node and then five from a slow repository, and adds up how long their
 operations wait for downloads.
 """
 
@@ -179,7 +179,7 @@ async def downloads(directory):
                 (machine.root / OFFER / "download-seconds").write_text(str(DOWNLOAD_SECONDS))
             body = {"hosts": [host["id"] for host in hosts[:count]]}
             first = (await run_to_end(world, "/api/cluster/update", body))[0][0]
-            # A member's check waits for its download, and apt would fetch what is still missing.
+            # A node's check waits for its download, and apt would fetch what is still missing.
             rows = world.rows(
                 f"""SELECT started_at, ended_at FROM steps WHERE operation_id >= {first}
                        AND name IN ('check_updates', 'download_updates', 'install_updates')"""

@@ -10,9 +10,9 @@ from hypothesis import is_hypothesis_test
 from support import tiers
 
 NAMED = (
-    "scenarios/rebuild/test_rebuild.py::test_a_machine_becomes_a_member",
+    "scenarios/rebuild/test_rebuild.py::test_a_machine_becomes_a_node",
     "scenarios/cluster/test_nodes.py::test_guests_move_away_and_come_back",
-    "scenarios/updates/test_every_cluster.py::test_two_members_are_updated_while_no_watchdog_is_active",
+    "scenarios/updates/test_every_cluster.py::test_two_nodes_are_updated_while_no_watchdog_is_active",
     # Forecast, rescue, replacement and return.
     "scenarios/cases/test_recover.py::test_one_command_asks_for_each_consent_once",
     "scenarios/service/test_events.py::test_a_client_resumes_the_stream_after_a_restart[kill -9]",

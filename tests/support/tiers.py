@@ -40,7 +40,7 @@ FILES = (
 """Their tests start SSH servers, run scripts with hundreds of processes, or send thousands of requests."""
 FIXTURES = {"sshd"}
 """They skip their tests without a program of the system."""
-ONE_REBUILD = "tests/scenarios/rebuild/test_rebuild.py::test_a_machine_becomes_a_member"
+ONE_REBUILD = "tests/scenarios/rebuild/test_rebuild.py::test_a_machine_becomes_a_node"
 
 SOAK = {
     "soak_browser": ("components/browser/",),

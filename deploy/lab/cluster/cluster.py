@@ -1,8 +1,8 @@
-"""A simulated cluster in a directory that its members and tests share.
+"""A simulated cluster in a directory that its nodes and tests share.
 
-`cluster.json` has the state, `pve/` is /etc/pve of all quorate members, `authkey` is corosync's key,
-`members/` has the machines of initial members, and `cluster.log` the history. There are no corosync messages:
-members change the state instead.
+`cluster.json` has the state, `pve/` is /etc/pve of all quorate nodes, `authkey` is corosync's key,
+`members/` has the machines of initial nodes, and `cluster.log` the history. There are no corosync messages:
+nodes change the state instead.
 """
 
 import json
@@ -48,10 +48,10 @@ class Cluster:
         root_password: str = "secret",
         profile: str = "pve91",
     ) -> "Cluster":
-        """Create a cluster with one online member, or a standalone machine with `name=None`. Without
-        `first_node`, add members that are machines.
+        """Create a cluster with one online node, or a standalone machine with `name=None`. Without
+        `first_node`, add nodes that are machines.
 
-        With `api_port` 0 the first API server selects a free port for all members.
+        With `api_port` 0 the first API server selects a free port for all nodes.
         """
         from deploy.lab.cluster.node import certificates
 
@@ -67,7 +67,7 @@ class Cluster:
     def create_empty(
         cls, directory: Path, *, name: str | None = None, api_port: int = 0, profile: str = "pve91"
     ) -> "Cluster":
-        """Without members. The first `pvecm create` of a machine makes it a cluster."""
+        """Without nodes. The first `pvecm create` of a machine makes it a cluster."""
         cluster = cls(directory.resolve())
         (cluster.pve / "priv").mkdir(mode=0o700, parents=True)
         (cluster.pve / "nodes").mkdir()
@@ -101,7 +101,7 @@ class Cluster:
         return state
 
     def history(self) -> list[Moment]:
-        """All changes of members, votes and quorum, oldest first."""
+        """All changes of nodes, votes and quorum, oldest first."""
         return history.read(self._log)
 
     @property
@@ -145,7 +145,7 @@ class Cluster:
         online: bool = True,
         root: Path | None = None,
     ) -> Path:
-        """Add an existing member. Returns its root directory, in which `pvecm` is installed.
+        """Add an existing node. Returns its root directory, in which `pvecm` is installed.
 
         `root` is an existing root directory; by default one is created in the cluster's directory. This does
         not start its API and SSH, see `machine.member`.
@@ -196,13 +196,13 @@ class Cluster:
             state.nodes[name].cert_changed_at = true_time()
 
     def authorize(self, line: str) -> None:
-        """Authorize a public key for root on every member."""
+        """Authorize a public key for root on every node."""
         file = self.pve / "priv" / "authorized_keys"
         with exclusive(self.document):
             replace_file(file, f"{file.read_text()}{line}\n".encode(), 0o600)
 
     def repair_configuration(self, name: str) -> None:
-        """Copy corosync.conf to a member that missed a change of members, like an operator."""
+        """Copy corosync.conf to a node that missed a change of nodes, like an operator."""
         root = self.machine_root(name)
         assert root is not None
         replace_file(root / "etc/corosync/corosync.conf", (self.pve / "corosync.conf").read_bytes())
@@ -212,7 +212,7 @@ class Cluster:
         return served_certificate.served_fingerprint(self.pve, node)
 
     def authorized_keys(self) -> list[str]:
-        """The authorized keys for root on all members."""
+        """The authorized keys for root on all nodes."""
         return (self.pve / "priv" / "authorized_keys").read_text().splitlines()
 
     def machine_root(self, node: str) -> Path | None:

@@ -31,7 +31,7 @@ def main(root: Path, program: str, *words: str) -> int:
 
 
 def quorumtool(machine: Machine, words: list[str]) -> int:
-    """`-s` prints the status, and `-v` sets votes. All other options print the list of members."""
+    """`-s` prints the status, and `-v` sets votes. All other options print the list of nodes."""
     meet_nodes(machine)  # A newcomer may have got no connection until now.
     if not machine.read().corosync:
         sys.stderr.write("Cannot initialize CMAP service\n")
@@ -65,7 +65,7 @@ def cfgtool(machine: Machine, words: list[str]) -> int:
 
 
 def _reload_key(machine: Machine) -> None:
-    """Each online member reads its own file. One with another key than the caller's drops out."""
+    """Each online node reads its own file. One with another key than the caller's drops out."""
     cluster = cluster_of(machine)
     key = machine.path("/etc/corosync/authkey").read_bytes()
     with cluster.edit() as state:

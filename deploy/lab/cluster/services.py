@@ -65,7 +65,7 @@ def boot(machine: Machine) -> None:
 
 
 def halt(machine: Machine) -> None:
-    """The machine is off. The other members notice it, and its own state stays."""
+    """The machine is off. The other nodes notice it, and its own state stays."""
     stop_corosync(machine)
     if (own := machine.read()).joined:
         with cluster_of(machine).edit() as state:
@@ -127,10 +127,10 @@ def start_corosync(machine: Machine) -> bool:
 
 
 def meet_nodes(machine: Machine) -> bool:
-    """Come online if key and configuration match those of the other members.
+    """Come online if key and configuration match those of the other nodes.
 
     With another config_version corosync exits (corosync, exec/cmap.c) and this returns False. With another
-    key it finds no members.
+    key it finds no nodes.
     """
     own = machine.read()
     cluster = cluster_of(machine)
@@ -197,7 +197,7 @@ def go_offline(machine: Machine, state: ClusterState) -> None:
 
 
 def start_pve_cluster(machine: Machine) -> None:
-    """Mount /etc/pve: that of the cluster for a listed member, otherwise the machine's own.
+    """Mount /etc/pve: that of the cluster for a listed node, otherwise the machine's own.
 
     A corosync.conf in its database is copied to /etc/corosync. A new database gets the one from there.
     """
@@ -341,13 +341,13 @@ def _forget_dead_cluster(cluster: Cluster, machine: Machine) -> None:
         replace_file(cluster.directory / "authkey", secrets.token_bytes(256), 0o600)
 
 
-# --- how a member removes another one (`pvecm delnode`) --------------------------------------------------
+# --- how a node removes another one (`pvecm delnode`) --------------------------------------------------
 
 
 def kill_node(cluster: Cluster, name: str) -> bool:
-    """Kill another member's corosync (corosync-cfgtool -k). Returns False if it is offline.
+    """Kill another node's corosync (corosync-cfgtool -k). Returns False if it is offline.
 
-    It sends no leave message, so the caller must wait for `ring_stall`. The member keeps its last /etc/pve,
+    It sends no leave message, so the caller must wait for `ring_stall`. The node keeps its last /etc/pve,
     without quorum.
     """
     with cluster.edit() as state:
@@ -365,7 +365,7 @@ def kill_node(cluster: Cluster, name: str) -> bool:
 
 
 def remove_node(cluster: Cluster, name: str) -> None:
-    """Write corosync.conf without the member. Raises `Refused` if this costs the quorum.
+    """Write corosync.conf without the node. Raises `Refused` if this costs the quorum.
 
     /etc/pve is read-only then, so the lock on corosync.conf cannot be released and has to expire.
     """

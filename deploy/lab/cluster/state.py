@@ -1,4 +1,4 @@
-"""The state of a simulated cluster: members, votes, secrets and faults. Names follow Proxmox VE 9."""
+"""The state of a simulated cluster: nodes, votes, secrets and faults. Names follow Proxmox VE 9."""
 
 import json
 import re
@@ -16,11 +16,11 @@ class Faults:
 
     udp_blocked: bool = False  # the corosync of a new node cannot reach the others
     corosync_fails: bool = False  # the corosync of a new node does not start
-    peer_down: list[str] = Factory(list)  # members whose API refuses connections
+    peer_down: list[str] = Factory(list)  # nodes whose API refuses connections
     cut_off: list[str] = Factory(list)  # nodes that run without a network: see `machine.outage`
     broken_paths: list[str] = Factory(list)  # the API answers them with an error
-    peer_other_cert: list[str] = Factory(list)  # members with another certificate (pveproxy-ssl.pem, ACME)
-    clock_ahead: float = 0.0  # seconds by which the members' clocks differ from this machine's
+    peer_other_cert: list[str] = Factory(list)  # nodes with another certificate (pveproxy-ssl.pem, ACME)
+    clock_ahead: float = 0.0  # seconds by which the nodes' clocks differ from this machine's
     lock_busy: bool = False  # the cluster-wide lock on corosync.conf is never free
     peer_no_quorum: bool = False
     frozen_lists: dict[str, list[str]] = Factory(dict)  # by node: see `ClusterState.stop_corosync`
@@ -47,7 +47,7 @@ class Timings:
     pmxcfs_connects: float = 0.5  # 5, until /etc/pve is writable after `pvecm create`
     status_lag: float = 110.0  # nearly 120, until /cluster/status shows it
     ha_move: float = 0.2  # 22 to 32, until HA services have left a node in maintenance
-    cert_cache: float = 60.0  # 60, other members refuse to proxy to a changed certificate
+    cert_cache: float = 60.0  # 60, other nodes refuse to proxy to a changed certificate
     ticket_lifetime: float = 7200.0  # 7200
 
 
@@ -65,7 +65,7 @@ class ClusterNode:
     root: str | None = None  # the machine's directory, after it has joined
     root_password: str = ""
     cert_changed_at: float = 0.0  # Unix time
-    joined_at: float = 0.0  # Unix time; 0 for a member that was always there
+    joined_at: float = 0.0  # Unix time; 0 for a node that was always there
     firewalled: bool = False
     qdevice: bool = True  # its corosync-qdevice runs, if the cluster has a QDevice
     profile: str | None = None  # another release than the cluster's
@@ -227,7 +227,7 @@ class ClusterState:
     config_version: int = 1
     ring: int = 4  # corosync's Ring ID, which grows when a node connects or leaves
     expected_votes: int = 1
-    api_port: int = 0  # one port for all members, where Proxmox has 8006; 0 until the first one listens
+    api_port: int = 0  # one port for all nodes, where Proxmox has 8006; 0 until the first one listens
     ssh_port: int = 0  # the same for SSH, where Proxmox has 22
     nodes: dict[str, ClusterNode] = Factory(dict)
     lock_held_until: float | None = None  # Unix time

@@ -37,7 +37,7 @@ def set_installed(root: Path, versions: Mapping[str, str]) -> None:
 
 
 def installed(root: str | Path | None) -> Mapping[str, str]:
-    """A member without a simulated machine has the image's packages."""
+    """A node without a simulated machine has the image's packages."""
     if root is None or not Path(root, STATUS).exists():
         return IMAGE
     return dict(re.findall(r"(?ms)^Package: (\S+)$.*?^Version: (\S+)$", Path(root, STATUS).read_text()))

@@ -1,6 +1,6 @@
-"""A permanent cluster member: its API, its sshd and its power state.
+"""A permanent cluster node: its API, its sshd and its power state.
 
-It never boots from the network. For a member that can be rebuilt, use `existing_member`.
+It never boots from the network. For a node that can be rebuilt, use `existing_member`.
 """
 
 from collections.abc import Callable
@@ -28,7 +28,7 @@ def _say_nothing(line: str) -> None:
 
 @define(kw_only=True, eq=False)
 class ClusterNode:
-    """The member `name` of `cluster`, created by `add_cluster_node`. Its SSH server uses `ssh_port`."""
+    """The node `name` of `cluster`, created by `add_cluster_node`. Its SSH server uses `ssh_port`."""
 
     cluster: Cluster
     name: str

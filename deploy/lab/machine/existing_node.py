@@ -1,4 +1,4 @@
-"""Creates a machine that is already a cluster member."""
+"""Creates a machine that is already a cluster node."""
 
 import subprocess
 
@@ -14,7 +14,7 @@ from deploy.lab.machine.root_directory import build_root
 def make_existing_node(
     machine: Machine, hostname: str, *, root_password: str = "secret", filesystem: str = "ext4"
 ) -> None:
-    """Write the system of an existing member to the disk of a machine that is off.
+    """Write the system of an existing node to the disk of a machine that is off.
 
     The cluster lists it as offline until the machine runs.
     """

@@ -54,9 +54,9 @@ def serve(system: Path, cluster_dir: Path, hostname: str) -> None:
 
 
 def shared_root(system: Path, cluster_dir: Path) -> Path:
-    """A path for this machine's `/` that other members can use.
+    """A path for this machine's `/` that other nodes can use.
 
-    Simulated members change each other's files. On this computer, where the cluster's API runs, the path is a
+    Simulated nodes change each other's files. On this computer, where the cluster's API runs, the path is a
     directory with the machine's state and dangling links. In the machine, the links lead to the rest of `/`.
     """
     identity = (system / "sys/class/dmi/id/product_uuid").read_text().strip().lower()
@@ -72,7 +72,7 @@ def shared_root(system: Path, cluster_dir: Path) -> Path:
 
 
 def tell_cluster(system: Path, cluster_dir: Path, *, online: bool) -> None:
-    """Start or stop corosync with the machine, if it is a member."""
+    """Start or stop corosync with the machine, if it is a node."""
     root = shared_root(system, cluster_dir)
     with suppress(FileNotFoundError):
         if not Machine(root).read().joined:

@@ -1,4 +1,4 @@
-"""The API of the cluster's first member: `python -m deploy.lab.vm_lab.first_node CLUSTER_DIRECTORY`."""
+"""The API of the cluster's first node: `python -m deploy.lab.vm_lab.first_node CLUSTER_DIRECTORY`."""
 
 import sys
 from contextlib import suppress

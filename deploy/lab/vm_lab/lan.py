@@ -2,7 +2,7 @@
 
     namespace LAN                                         namespace SERVER
     br0 10.77.0.1 (the LAN's router and DHCP server)
-     |  10.77.0.10 (a member of the cluster)
+     |  10.77.0.10 (a node of the cluster)
      +-- tap0, tap1 ... (machines)
      +-- srvp ------------------------------------------- lan0 10.77.0.2 (provd)
 

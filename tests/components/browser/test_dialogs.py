@@ -1,4 +1,4 @@
-"""The dialogs of a member with guests: safe defaults, and a gesture for each kind of loss."""
+"""The dialogs of a node with guests: safe defaults, and a gesture for each kind of loss."""
 
 from playwright.sync_api import expect
 
@@ -12,7 +12,7 @@ def is_valid(dialog):
     return dialog.locator("form").evaluate("form => form.checkValidity()")
 
 
-def test_a_member_loses_nothing_by_default(tmp_path, visit, browser_errors):
+def test_a_node_loses_nothing_by_default(tmp_path, visit, browser_errors):
     browser_errors.announce("status of 422")
     with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         lab.start()

@@ -1,4 +1,4 @@
-"""An operator in a browser, from a new machine to a cluster member."""
+"""An operator in a browser, from a new machine to a cluster node."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -43,7 +43,7 @@ def rebuild(page: Page, hostname: str) -> Json:
     return {"id": int(page.url.rsplit("/", 1)[1])}
 
 
-def test_a_machine_becomes_a_member(lab: Homelab, page: Page, visit: Visit) -> None:
+def test_a_machine_becomes_a_node(lab: Homelab, page: Page, visit: Visit) -> None:
     """Registered and rebuilt by hand. Three open pages show every state without a reload."""
     machine = lab.machine()
     open_page(page, "/add")

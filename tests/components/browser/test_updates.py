@@ -11,7 +11,7 @@ from support.browser.live import compare, open_tab
 from support.browser.pages import choose, open_page
 
 
-def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
+def test_a_node_is_updated_and_emptied(tmp_path, visit, screenshots):
     with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         lab.start()
         machine = lab.world.node_machine(3)

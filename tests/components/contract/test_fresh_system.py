@@ -32,7 +32,7 @@ async def test_the_web_shell_adds_and_removes_the_temporary_key(pve, scratch):
     assert await node.output(find_key_command(key.body)) == ""
 
 
-async def test_a_member_describes_itself_and_is_not_fresh(pve):
+async def test_a_node_describes_itself_and_is_not_fresh(pve):
     await pve.api.status()
     node = pve.nodes[0]
     system = await read_system(partial(read_as_root, pve.api))

@@ -21,7 +21,7 @@ async def first_choice(machine):
 
 
 async def test_a_second_rebuild_starts_without_help(tmp_path):
-    """The host has no BMC and is no cluster member, so provd cannot choose its next boot."""
+    """The host has no BMC and is no cluster node, so provd cannot choose its next boot."""
     async with running(tmp_path, clustered=False) as rack:
         machine = rack.add_machine(Firmware.UEFI)
         assert "Start PXE" in await first_choice(machine)

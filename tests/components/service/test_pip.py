@@ -30,7 +30,7 @@ def test_from_a_git_url_to_the_first_new_node_in_a_browser(tmp_path: Path, compi
         add_first_node(machine, printed, tmp_path / "lab")
 
 
-def test_from_a_wheel_to_a_rebuilt_member_with_commands(tmp_path: Path, compiled: Path) -> None:
+def test_from_a_wheel_to_a_rebuilt_node_with_commands(tmp_path: Path, compiled: Path) -> None:
     with (
         set_up("bookworm", "wheel", "/opt/provd", compiled) as (machine, _),
         neighbours(machine.leader, tmp_path / "lab") as others,

@@ -45,7 +45,7 @@ class Lab:
 
 @asynccontextmanager
 async def open_lab(directory: Path) -> AsyncIterator[Lab]:
-    """Three members, and a token with full read access."""
+    """Three nodes, and a token with full read access."""
     privileges = ("Sys.Audit", "VM.Audit", "Datastore.Audit")
     with open_store(directory / "provd.db") as store:
         async with served_cluster(directory, privileges=privileges) as cluster, ApiLogins() as logins:

@@ -34,7 +34,7 @@ def only(checks: list[Check], check: str) -> Check:
 
 
 def test_a_healthy_cluster_has_no_findings() -> None:
-    """Three members, a token, and an SSH key that works everywhere."""
+    """Three nodes, a token, and an SSH key that works everywhere."""
     checks = said(survey(cluster()))
     assert {check.result for check in checks} == {Result.OK}
     assert "3 of 3 votes present, 2 needed" in [check.evidence for check in checks]
@@ -57,7 +57,7 @@ def test_votes(lab: Cluster, result: Result, votes: str) -> None:
     assert found.advice
 
 
-def test_an_offline_member() -> None:
+def test_an_offline_node() -> None:
     """The finding has its name."""
     assert "pve4" in only(said(survey(cluster(4, away=1))), "members").message
 
@@ -81,7 +81,7 @@ def test_missing_credentials(access: Access, check: str, words: str) -> None:
     [(AuthRefused, "authorized_keys"), (HostKeyMismatch, "cluster forget pve2"), (SshFailed, "are running")],
 )
 def test_failed_ssh_logins(error, advice) -> None:
-    """If some members reject the key, this is a warning; if all do, a problem."""
+    """If some nodes reject the key, this is a warning; if all do, a problem."""
     some = said(survey(cluster()), evolve(EQUIPPED, ssh_results={"pve1": None, "pve2": error("no")}))
     assert "pve2" in only(some, "SSH").message
     assert advice in only(some, "SSH").advice
@@ -104,7 +104,7 @@ def test_a_token_that_does_not_see_the_guests() -> None:
 
 
 def test_data_that_cannot_be_read() -> None:
-    """After a rebuild, some members do not accept the new certificate yet. That is no missing permission."""
+    """After a rebuild, some nodes do not accept the new certificate yet. That is no missing permission."""
     found = said(survey(cluster(), unseen={"releases": "status 596"}))
     assert only(found, "cluster data").evidence == "status 596"
     assert all(check.name != "permissions" for check in found)
@@ -122,7 +122,7 @@ def test_certificates_that_expire(days: int, date: str | None) -> None:
     assert all(date in check.message and "pve2" in check.message for check in checks if date)
 
 
-def test_the_configuration_names_a_former_member() -> None:
+def test_the_configuration_names_a_former_node() -> None:
     """By address and certificate. An address in another network is accepted."""
     changed = (Certificate(node="pve1", fingerprint=OTHER),)
     moved = evolve(cluster(), nodes=nodes(3)[1:])
@@ -172,7 +172,7 @@ def test_no_cluster_and_an_unreachable_cluster() -> None:
 
 
 def test_events_for_the_activity_log() -> None:
-    """Offline members and lost quorum. None for a healthy cluster."""
+    """Offline nodes and lost quorum. None for a healthy cluster."""
     assert problems_to_log(survey(cluster())) == {}
     assert problems_to_log(survey(cluster(3, away=2))).keys() == {"offline/pve2", "offline/pve3", "quorum"}
 

@@ -283,7 +283,7 @@ async def test_limits_the_requests_to_the_cluster(tmp_path: Path) -> None:
         nursery.cancel_scope.cancel()
 
 
-async def test_the_check_knows_released_members(tmp_path: Path) -> None:
+async def test_the_check_knows_released_nodes(tmp_path: Path) -> None:
     """Those that other operations have released but not removed yet."""
     async with open_world(tmp_path) as world:
         one = await world.begin(1)

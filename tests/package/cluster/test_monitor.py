@@ -1,4 +1,4 @@
-"""The cluster monitor, with simulated members, a real sshd and a real database."""
+"""The cluster monitor, with simulated nodes, a real sshd and a real database."""
 
 import json
 import os
@@ -27,7 +27,7 @@ from provd.system.keys import KeyPair
 
 
 async def test_a_healthy_cluster(tmp_path: Path) -> None:
-    """All members with release and certificate, and no problem."""
+    """All nodes with release and certificate, and no problem."""
     async with open_lab(tmp_path) as lab:
         look = await lab.observe()
         view = cluster_report_view(look, ())
@@ -44,7 +44,7 @@ async def test_a_healthy_cluster(tmp_path: Path) -> None:
 
 
 async def test_reports_each_change_once(tmp_path: Path) -> None:
-    """Members and quorum lost and regained, and an unreachable cluster: one activity row each."""
+    """Nodes and quorum lost and regained, and an unreachable cluster: one activity row each."""
     async with open_lab(tmp_path) as lab:
         await lab.observe()
         assert lab.told() == []
@@ -122,7 +122,7 @@ async def test_checks_periodically(tmp_path: Path, monkeypatch: pytest.MonkeyPat
 
 
 async def test_repeats_an_incomplete_check_soon(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The API of a member that has just joined does not respond yet."""
+    """The API of a node that has just joined does not respond yet."""
     monkeypatch.setattr("provd.cluster.monitor.SOON", 0.0)
     monkeypatch.setattr("provd.store.retry.FIRST_DELAY", 0.05)
     async with open_lab(tmp_path) as lab, trio.open_nursery() as nursery:
@@ -166,7 +166,7 @@ async def test_without_credentials(tmp_path: Path) -> None:
 
 @asynccontextmanager
 async def open_sshd(directory: Path, key: KeyPair) -> AsyncIterator[int]:
-    """A real sshd on the addresses of all members that accepts `key` for this user."""
+    """A real sshd on the addresses of all nodes that accepts `key` for this user."""
     port = free_port()
     directory.mkdir()
     directory.chmod(0o700)
@@ -198,7 +198,7 @@ async def open_sshd(directory: Path, key: KeyPair) -> AsyncIterator[int]:
 @pytest.mark.skipif(not os.path.exists("/usr/sbin/sshd"), reason="needs openssh-server")
 @pytest.mark.skipif(os.geteuid() != 0, reason="logs in as root")
 async def test_tests_ssh_and_pins_host_keys(tmp_path: Path) -> None:
-    """After the first connection, other host keys are rejected until the member is forgotten."""
+    """After the first connection, other host keys are rejected until the node is forgotten."""
     key = KeyPair.generate("provd")
     credentials = evolve(CREDENTIALS, key=key)
     async with open_lab(tmp_path) as lab:

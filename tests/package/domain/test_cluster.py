@@ -84,7 +84,7 @@ def test_quorum_examples(lab: Cluster, expected: int, quorum: int, spare: int) -
 @pytest.mark.parametrize(
     ("size", "gone", "survives"),
     [
-        (1, 0, False),  # the only member waits for the newcomer
+        (1, 0, False),  # the only node waits for the newcomer
         (2, 0, True),
         (2, 1, False),
         (3, 0, True),
@@ -95,7 +95,7 @@ def test_quorum_examples(lab: Cluster, expected: int, quorum: int, spare: int) -
     ],
 )
 def test_the_vote_of_a_joining_node_is_expected_at_once(size: int, gone: int, survives: bool) -> None:
-    """This can cost a cluster with offline members its quorum."""
+    """This can cost a cluster with offline nodes its quorum."""
     assert cluster(*[True] * (size - gone), *[False] * gone).keeps_quorum_during_join() is survives
     assert cluster(*[True] * size).keeps_quorum_during_join(1, NAMES[:gone]) is survives
 
@@ -148,7 +148,7 @@ def test_removing_a_node_changes_no_other_node(lab: Cluster, name: str) -> None:
 
 
 @given(clusters(), st.integers(0, 3), away)
-def test_a_joining_node_counts_as_an_offline_member(lab: Cluster, votes: int, gone: frozenset[str]) -> None:
+def test_a_joining_node_counts_as_an_offline_node(lab: Cluster, votes: int, gone: frozenset[str]) -> None:
     """Until it is online."""
     newcomer = Node(name="newcomer", nodeid=99, votes=votes, online=False)
     listed = evolve(lab, nodes=(*lab.nodes, newcomer))

@@ -112,7 +112,7 @@ def test_a_machine_without_numbers_is_recognized_by_its_disk_after_the_installat
     assert known.after_request(bare).after_installation((DISK,)) == known
 
 
-def test_the_machine_of_a_running_member_is_confirmed_unless_it_contradicts_an_operator() -> None:
+def test_the_machine_of_a_running_node_is_confirmed_unless_it_contradicts_an_operator() -> None:
     assert HostIdentity(undecided=OTHER).before_rebuild(NUC) == HostIdentity(known=NUC, confirmed=True)
     assert HostIdentity(known=parse_label("G6TN001"), confirmed=True).before_rebuild(NUC).known == NUC
     for known in (HostIdentity(known=OTHER, confirmed=True), HostIdentity(known=OTHER)):

@@ -251,7 +251,7 @@ def test_accepts_valid_addresses(cidr: str) -> None:
     check_plan(evolve(PLAN, address=address(cidr, gateway)))
 
 
-def test_a_member_that_is_its_own_gateway_keeps_that():
+def test_a_node_that_is_its_own_gateway_keeps_that():
     check_plan(evolve(PLAN, address=address("192.0.2.5/24", "192.0.2.5"), was_node=True))
     with pytest.raises(Invalid, match="not in the host's network"):
         check_plan(evolve(PLAN, address=address("192.0.2.5/24", "192.0.3.1"), was_node=True))

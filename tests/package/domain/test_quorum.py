@@ -1,4 +1,4 @@
-"""Whether a cluster of one to seven members keeps its quorum while one leaves or joins."""
+"""Whether a cluster of one to seven nodes keeps its quorum while one leaves or joins."""
 
 import pytest
 from attrs import evolve
@@ -58,10 +58,10 @@ QDEVICE_OFFLINE = cluster("a b", qdevice=1, qdevice_online=False)
         (QDEVICE_OFFLINE, "", Quorum.QDEVICE_OFFLINE),
     ],
 )
-def test_while_a_member_is_away(
+def test_while_a_node_is_away(
     lab: Cluster, changing: str, expected: Quorum, can_lower_expected: bool
 ) -> None:
-    """The others need a majority of all votes, including those of the member that leaves."""
+    """The others need a majority of all votes, including those of the node that leaves."""
     assert quorum_without(lab, "a", changing.split(), can_lower_expected=can_lower_expected) is expected
 
 
@@ -109,7 +109,7 @@ def test_a_kept_entry_changes_no_votes() -> None:
     st.booleans(),
     st.tuples(st.integers(0, 3), st.booleans()),
 )
-def test_no_member_leaves_when_the_others_lose_their_quorum(
+def test_no_node_leaves_when_the_others_lose_their_quorum(
     voters: list[tuple[int, bool]], changing: frozenset[str], key: bool, qdevice: tuple[int, bool]
 ) -> None:
     """Except when every other vote is present, so that the expected votes can be lowered."""

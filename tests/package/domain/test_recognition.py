@@ -1,4 +1,4 @@
-"""Members are recognized by cards, serial numbers and addresses, but not by what several of them share."""
+"""Nodes are recognized by cards, serial numbers and addresses, but not by what several of them share."""
 
 import pytest
 
@@ -43,7 +43,7 @@ NODES = [
         (7, machine(7, serials=("BRD7", "CASE")), "", None),
     ],
 )
-def test_recognizes_a_member(card, seen, address, expected):
+def test_recognizes_a_node(card, seen, address, expected):
     found = recognize(NODES, "nuc1", mac(card), seen, [address])
     assert (found and (found.cluster_node.name, found.certain)) == expected
 

@@ -1,4 +1,4 @@
-"""What a renewal does next, over complete histories with random outcomes."""
+"""What a rollout does next, over complete histories with random outcomes."""
 
 from datetime import UTC, datetime, time, timedelta
 

@@ -47,7 +47,7 @@ def inspected(names: str) -> Inspection:
         ([], "data", "xfs on one disk", ""),
     ],
 )
-def test_follows_the_members_with_blank_disks_only(
+def test_follows_the_nodes_with_blank_disks_only(
     nodes: list[Layout], has: str, label: str, proposed: str
 ) -> None:
     proposal = propose(XFS, nodes, inspected(has))

@@ -88,7 +88,7 @@ TURN = RolloutNode(host_id=1, hostname="pve1")
         (1, (TURN,), "anna paused it", Wait()),
     ],
 )
-def test_no_member_starts_after_the_window(minutes, nodes, paused, step):
+def test_no_node_starts_after_the_window(minutes, nodes, paused, step):
     """Also not in the same hours of the next day."""
     window = Window.parse("02:00-05:00")
     rollout = Rollout(

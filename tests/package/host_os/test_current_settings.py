@@ -1,4 +1,4 @@
-"""Settings of a running member as the options of its host."""
+"""Settings of a running node as the options of its host."""
 
 from pathlib import Path
 

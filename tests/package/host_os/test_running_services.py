@@ -1,4 +1,4 @@
-"""What provd records before an update, and the job on a member that restarts it."""
+"""What provd records before an update, and the job on a node that restarts it."""
 
 import socket
 
@@ -89,7 +89,7 @@ async def test_storages_that_cannot_be_listed_are_not_taken_for_none(node):
     assert (await read(node)).unread == ("its storages",)
 
 
-async def test_a_member_stays_on_if_ha_is_armed_while_its_guests_shut_down(node):
+async def test_a_node_stays_on_if_ha_is_armed_while_its_guests_shut_down(node):
     node.program("ha-manager", 'grep -q stopall "$PROVD_ROOT/run/calls" || echo "fencing disarmed, freeze"')
     restart = Restart(node.run, "1", "pve2")
     await restart.begin("first", [100], 300)

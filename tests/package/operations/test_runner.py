@@ -179,7 +179,7 @@ async def test_cancel_waits_for_the_end(tmp_path: Path) -> None:
                 await runner.cancel(operation.id, "somebody")
 
 
-async def test_the_result_lists_leftovers(tmp_path: Path) -> None:
+async def test_the_result_lists_unfinished_steps(tmp_path: Path) -> None:
     """With the reason of the end. The clean-up can add changes to the final transaction."""
     async with open_world(tmp_path) as world:
         world.clean_up.left = ["one is left", "two is left"]

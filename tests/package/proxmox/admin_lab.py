@@ -1,4 +1,4 @@
-"""`ClusterAdmin` with simulated members: real HTTPS, real sshd, a real database."""
+"""`ClusterAdmin` with simulated nodes: real HTTPS, real sshd, a real database."""
 
 import getpass
 from collections.abc import AsyncIterator
@@ -67,7 +67,7 @@ class Lab:
         await self.nodes.nodes[name].power_off()
 
     def calls(self, name: str) -> list[str]:
-        """Replaces programs of the member `name` by ones that only record their calls."""
+        """Replaces programs of the node `name` by ones that only record their calls."""
         log = self.nodes.nodes[name].root / "var/log/programs.log"
         return log.read_text().splitlines() if log.exists() else []
 
@@ -79,7 +79,7 @@ class Lab:
 
 @asynccontextmanager
 async def open_admin(directory: Path, size: int = 3) -> AsyncIterator[Lab]:
-    """All members run, and the connection knows them."""
+    """All nodes run, and the connection knows them."""
     with open_store(directory / "provd.db") as store, trio.fail_after(TIMEOUT):
         async with open_nodes(directory, size) as nodes, ApiLogins() as logins:
             cluster = nodes.cluster

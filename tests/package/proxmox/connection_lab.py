@@ -39,7 +39,7 @@ class Lab:
 
 @asynccontextmanager
 async def open_lab(directory: Path, size: int = 3) -> AsyncIterator[Lab]:
-    """pve1, which is the configured member, and other online members."""
+    """pve1, which is the configured node, and other online nodes."""
     with open_store(directory / "provd.db") as store:
         async with served_cluster(directory, size) as cluster, AsyncExitStack() as stack:
 

@@ -1,4 +1,4 @@
-"""A simulated cluster whose members serve their API over HTTPS."""
+"""A simulated cluster whose nodes serve their API over HTTPS."""
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,4 +1,4 @@
-"""Changes to the cluster through its members, over real HTTPS and real SSH."""
+"""Changes to the cluster through its nodes, over real HTTPS and real SSH."""
 
 from collections.abc import AsyncIterator, Awaitable, Callable
 from ipaddress import ip_address
@@ -35,7 +35,7 @@ def nodes(lab: Lab) -> list[str]:
 # --- looking --------------------------------------------------------------------------------------
 
 
-async def test_reads_the_cluster_via_another_member(lab: Lab) -> None:
+async def test_reads_the_cluster_via_another_node(lab: Lab) -> None:
     """Never via the one that leaves. Includes votes and links."""
     for name in ("pve1", "PVE2", "stranger"):
         cluster = await lab.admin.cluster(PASSWORD, avoid=name)
@@ -88,7 +88,7 @@ async def test_the_only_node_lists_its_own_ha_services(tmp_path):
         assert [service.sid for service in await lab.admin.services_on("pve1", None)] == ["vm:100"]
 
 
-async def test_reads_a_file_of_any_member(lab: Lab) -> None:
+async def test_reads_a_file_of_any_node(lab: Lab) -> None:
     """Also one that is larger than the output of a command may be."""
     content = bytes(range(256)) * 5000
     for node in lab.nodes.nodes.values():
@@ -100,7 +100,7 @@ async def test_reads_a_file_of_any_member(lab: Lab) -> None:
 
 
 async def test_compares_certificates(lab: Lab) -> None:
-    """The one that a member serves with the one that other members know."""
+    """The one that a node serves with the one that other nodes know."""
     address = ip_address(lab.nodes.nodes["pve3"].ip)
     await lab.admin.compare_certificate("pve3", address, PASSWORD)
     with pytest.raises(CertificateChanged) as caught:
@@ -139,14 +139,14 @@ async def test_removes_a_node_and_cleans_up(lab: Lab, password: Secret | None) -
 
 @pytest.mark.parametrize("password", [PASSWORD, None], ids=["by API", "by SSH"])
 async def test_cannot_remove_a_node_without_quorum(lab: Lab, password: Secret | None) -> None:
-    """The error has the message of the member. Lowering the expected votes helps."""
+    """The error has the message of the node. Lowering the expected votes helps."""
     await lab.off("pve2")
     await lab.off("pve3")
     with pytest.raises(ClusterFailed, match="no quorum"):
         await lab.admin.remove_node("pve3", password)
     assert nodes(lab) == ["pve1", "pve2", "pve3"]
     with lab.cluster.edit() as state:
-        state.timings.quorum_seen = 0.0  # members notice the regained quorum at once
+        state.timings.quorum_seen = 0.0  # nodes notice the regained quorum at once
     await lab.admin.expect_votes(1, avoid="pve3")
     await lab.admin.remove_node("pve3", password)
     assert nodes(lab) == ["pve1", "pve2"]
@@ -213,7 +213,7 @@ async def test_without_an_ssh_key(lab: Lab, change: str) -> None:
         await CHANGES[change](lab.admin_with(None))
 
 
-async def test_skips_offline_members(lab: Lab) -> None:
+async def test_skips_offline_nodes(lab: Lab) -> None:
     """If all are offline, the error names each of them."""
     first, second, third = (node.name for node in lab.connection.remembered())
     await lab.off(first)
@@ -226,7 +226,7 @@ async def test_skips_offline_members(lab: Lab) -> None:
     assert lab.nodes.nodes[third].ip not in str(caught.value)
 
 
-async def test_skips_a_member_that_hangs(simulation, lab: Lab) -> None:
+async def test_skips_a_node_that_hangs(simulation, lab: Lab) -> None:
     lab.nodes.nodes[lab.connection.remembered()[0].name].ssh_server.pause(True)
     await lab.off(lab.connection.remembered()[1].name)
     await lab.admin.expect_votes(2, avoid="nobody")
@@ -234,8 +234,8 @@ async def test_skips_a_member_that_hangs(simulation, lab: Lab) -> None:
     assert trio.current_time() > LOGIN_SECONDS
 
 
-async def test_a_key_that_all_members_reject(lab: Lab) -> None:
-    """The error names each member, and the key by its comment."""
+async def test_a_key_that_all_nodes_reject(lab: Lab) -> None:
+    """The error names each node, and the key by its comment."""
     with pytest.raises(ClusterFailed, match=r"does not accept the key 'a stranger'.*; .*a stranger"):
         await lab.admin_with(KeyPair.generate("a stranger")).expect_votes(3, avoid="pve3")
 
@@ -257,7 +257,7 @@ async def test_a_wrong_password(lab: Lab) -> None:
     assert nodes(lab) == ["pve1", "pve2", "pve3"]
 
 
-# --- by which keys the members are known ----------------------------------------------------------
+# --- by which keys the nodes are known ----------------------------------------------------------
 
 
 def pinned(lab: Lab) -> dict[str, tuple[str, ...]]:
@@ -277,7 +277,7 @@ async def test_a_host_key_is_pinned_at_the_first_contact(lab: Lab) -> None:
 
 
 async def test_rejects_another_host_key(lab: Lab) -> None:
-    """The error has both fingerprints and the solution. No command runs there, and other members are used."""
+    """The error has both fingerprints and the solution. No command runs there, and other nodes are used."""
     async with lab.admin.open_node("pve1"):
         pass
     [before] = pinned(lab)["pve1"]

@@ -1,4 +1,4 @@
-"""Connections to simulated members over real HTTPS: any online member with a known certificate."""
+"""Connections to simulated nodes over real HTTPS: any online node with a known certificate."""
 
 from datetime import timedelta
 from functools import partial
@@ -29,7 +29,7 @@ WRONG = ":".join(["AB"] * 32)
 # --- whom to ask ----------------------------------------------------------------------------------
 
 
-async def test_learns_all_members_from_the_configured_one(tmp_path: Path) -> None:
+async def test_learns_all_nodes_from_the_configured_one(tmp_path: Path) -> None:
     """After one connection, all addresses and certificates are stored."""
     async with open_lab(tmp_path) as lab:
         assert await lab.served_by() == "pve1"
@@ -38,7 +38,7 @@ async def test_learns_all_members_from_the_configured_one(tmp_path: Path) -> Non
         }
 
 
-async def test_uses_another_member_if_the_configured_one_is_down(tmp_path: Path) -> None:
+async def test_uses_another_node_if_the_configured_one_is_down(tmp_path: Path) -> None:
     """After at least one connection."""
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
@@ -49,7 +49,7 @@ async def test_uses_another_member_if_the_configured_one_is_down(tmp_path: Path)
         assert await lab.served_by(avoid=("PVE2",)) == "pve3"
 
 
-async def test_an_offline_member_comes_last_until_it_is_back(
+async def test_an_offline_node_comes_last_until_it_is_back(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     asked = []
@@ -75,7 +75,7 @@ async def test_an_offline_member_comes_last_until_it_is_back(
         assert asked[:3] == [other, other, "pve1"]  # Its API may not listen again yet.
 
 
-async def test_skips_members_to_avoid(tmp_path: Path) -> None:
+async def test_skips_nodes_to_avoid(tmp_path: Path) -> None:
     """By name, including the configured one."""
     async with open_lab(tmp_path) as lab:
         with pytest.raises(ClusterFailed, match="knows no other cluster node than pve1"):
@@ -84,8 +84,8 @@ async def test_skips_members_to_avoid(tmp_path: Path) -> None:
         assert await lab.served_by(avoid=("pve1",)) in ("pve2", "pve3")
 
 
-async def test_all_members_are_down(tmp_path: Path) -> None:
-    """The error lists every member."""
+async def test_all_nodes_are_down(tmp_path: Path) -> None:
+    """The error lists every node."""
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
         with lab.cluster.edit() as state:
@@ -95,7 +95,7 @@ async def test_all_members_are_down(tmp_path: Path) -> None:
         assert all(f"{NET}.{number}:" in str(caught.value) for number in (1, 2, 3))
 
 
-async def test_skips_a_member_that_hangs(simulation, tmp_path: Path) -> None:
+async def test_skips_a_node_that_hangs(simulation, tmp_path: Path) -> None:
     """After a timeout."""
     async with open_lab(tmp_path) as lab, trio.open_nursery() as nursery:
         await lab.served_by()
@@ -113,7 +113,7 @@ async def test_skips_a_member_that_hangs(simulation, tmp_path: Path) -> None:
         nursery.cancel_scope.cancel()
 
 
-async def test_falls_back_to_a_member_without_quorum(tmp_path: Path) -> None:
+async def test_falls_back_to_a_node_without_quorum(tmp_path: Path) -> None:
     """If there is no better one. The caller decides what to do with its data."""
     async with open_lab(tmp_path, size=1) as lab:
         with lab.cluster.edit() as state:
@@ -130,8 +130,8 @@ async def test_without_a_cluster(tmp_path: Path) -> None:
             await alone.api_client(PASSWORD)
 
 
-async def test_compares_the_clock_with_any_known_member(tmp_path: Path) -> None:
-    """Without a login. None if no member is known or responds."""
+async def test_compares_the_clock_with_any_known_node(tmp_path: Path) -> None:
+    """Without a login. None if no node is known or responds."""
     async with open_lab(tmp_path) as lab:
         assert await lab.connection.clock_difference() is None
         await lab.served_by()
@@ -165,7 +165,7 @@ async def test_the_node_that_shares_its_clock_with_provd_does_not_confirm_it_alo
 
 
 async def test_uses_the_last_login(tmp_path: Path) -> None:
-    """Until the member no longer accepts it. Another password is checked."""
+    """Until the node no longer accepts it. Another password is checked."""
     async with open_lab(tmp_path, size=1) as lab:
         first = await lab.connection.api_client(PASSWORD)
         assert await lab.connection.api_client(PASSWORD) is first
@@ -179,7 +179,7 @@ async def test_uses_the_last_login(tmp_path: Path) -> None:
 
 
 async def test_uses_the_token_where_the_password_is_refused(tmp_path: Path) -> None:
-    """A rebuilt member has another root password."""
+    """A rebuilt node has another root password."""
     async with open_lab(tmp_path, size=2) as lab:
         await lab.served_by()
         both = lab.open_link(token=TOKEN, password=PASSWORD)
@@ -213,8 +213,8 @@ async def test_without_credentials(tmp_path: Path) -> None:
             await lab.connection.api_client()
 
 
-async def test_tries_the_password_on_every_member(tmp_path: Path) -> None:
-    """Root passwords can differ. It is wrong only if all members reject it."""
+async def test_tries_the_password_on_every_node(tmp_path: Path) -> None:
+    """Root passwords can differ. It is wrong only if all nodes reject it."""
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
         with lab.cluster.edit() as state:
@@ -228,8 +228,8 @@ async def test_tries_the_password_on_every_member(tmp_path: Path) -> None:
             await other.api_client()
 
 
-async def test_removes_a_member(tmp_path: Path) -> None:
-    """With root's password, via any other member. It is forgotten afterwards."""
+async def test_removes_a_node(tmp_path: Path) -> None:
+    """With root's password, via any other node. It is forgotten afterwards."""
     async with open_lab(tmp_path) as lab:
         node = await lab.connection.api_client(PASSWORD, avoid=["pve3"])
         await node.delete_node("pve3")
@@ -244,8 +244,8 @@ async def refused(api: ApiClient, name: str) -> str:
     return str(caught.value)
 
 
-async def test_cannot_remove_a_member(tmp_path: Path) -> None:
-    """Itself, an unknown one, or any without quorum. The error has the message of the member."""
+async def test_cannot_remove_a_node(tmp_path: Path) -> None:
+    """Itself, an unknown one, or any without quorum. The error has the message of the node."""
     async with open_lab(tmp_path) as lab:
         node = await lab.connection.api_client(PASSWORD)
         assert "Cannot delete myself" in await refused(node, "pve1")
@@ -261,7 +261,7 @@ async def test_cannot_remove_a_member(tmp_path: Path) -> None:
 
 
 async def test_an_outdated_fingerprint_in_the_configuration(tmp_path: Path) -> None:
-    """Another member confirms the new certificate. One log line has the new value."""
+    """Another node confirms the new certificate. One log line has the new value."""
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
         with lab.cluster.edit() as state:
@@ -280,7 +280,7 @@ async def test_an_outdated_fingerprint_in_the_configuration(tmp_path: Path) -> N
 
 
 async def test_a_created_cluster_needs_no_configuration(tmp_path: Path) -> None:
-    """provd stores the new certificate of its first member, and uses another one after its removal."""
+    """provd stores the new certificate of its first node, and uses another one after its removal."""
     async with open_lab(tmp_path) as lab:
         old = lab.cluster.fingerprint("pve1")
         key = Seal(bytes(32)).seal(KeyPair.generate("a test").seed, "created_cluster/key")
@@ -339,7 +339,7 @@ async def test_follows_the_connected_node_if_it_answers_at_a_new_address(tmp_pat
         assert lab.remembered()["pve1"] == (f"{NET}.1", first.fingerprint)
 
 
-async def test_a_changed_certificate_without_another_member(tmp_path: Path) -> None:
+async def test_a_changed_certificate_without_another_node(tmp_path: Path) -> None:
     """The error has both fingerprints and the name of the setting."""
     async with open_lab(tmp_path, size=1) as lab:
         old = lab.cluster.fingerprint("pve1")
@@ -351,7 +351,7 @@ async def test_a_changed_certificate_without_another_member(tmp_path: Path) -> N
         assert lab.cluster.fingerprint("pve1") in str(caught.value)
 
 
-async def test_another_member_renewed_its_certificate(tmp_path: Path) -> None:
+async def test_another_node_renewed_its_certificate(tmp_path: Path) -> None:
     """The cluster reports the new one, which replaces the old one without a warning."""
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
@@ -367,7 +367,7 @@ async def test_another_member_renewed_its_certificate(tmp_path: Path) -> None:
 
 
 async def test_keeps_pinned_host_keys(tmp_path: Path) -> None:
-    """When a member is updated. If nothing changed, nothing is written."""
+    """When a node is updated. If nothing changed, nothing is written."""
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
         await lab.store.write(lambda db: nodes.pin_host_keys(db, "pve2", ["ssh-ed25519 AAAA"]))
@@ -384,7 +384,7 @@ async def test_keeps_pinned_host_keys(tmp_path: Path) -> None:
 
 
 async def test_another_cluster_is_configured(tmp_path: Path) -> None:
-    """Members of the old cluster are not used, and are forgotten after the first connection."""
+    """Nodes of the old cluster are not used, and are forgotten after the first connection."""
     async with open_lab(tmp_path / "new", size=2) as lab:
         outsider = nodes.KnownNode(name="pve2", address="127.78.9.9", fingerprint=WRONG, seen_at=now())
         await lab.store.write(lambda db: nodes.remember(db, [outsider, evolve(outsider, name="old")]))
@@ -395,8 +395,8 @@ async def test_another_cluster_is_configured(tmp_path: Path) -> None:
         assert all(node.ssh_host_keys == () for node in lab.connection.remembered())
 
 
-async def test_the_configured_member_was_removed(tmp_path: Path) -> None:
-    """Other members are used. This happens in the middle of its rebuild."""
+async def test_the_configured_node_was_removed(tmp_path: Path) -> None:
+    """Other nodes are used. This happens in the middle of its rebuild."""
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
         node = await lab.connection.api_client(PASSWORD, avoid=["pve1"])
@@ -406,8 +406,8 @@ async def test_the_configured_member_was_removed(tmp_path: Path) -> None:
         assert await lab.served_by() in ("pve2", "pve3")
 
 
-async def test_forget_drops_a_member_with_its_host_keys(tmp_path: Path) -> None:
-    """Case-insensitive. The configured member only loses its host keys. An unknown name is an error."""
+async def test_forget_drops_a_node_with_its_host_keys(tmp_path: Path) -> None:
+    """Case-insensitive. The configured node only loses its host keys. An unknown name is an error."""
     async with open_lab(tmp_path, size=2) as lab:
         await lab.served_by()
         for name in ("pve1", "pve2"):

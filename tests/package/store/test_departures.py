@@ -1,4 +1,4 @@
-"""Leaving members and the lock for membership changes."""
+"""Leaving nodes and the lock for membership changes."""
 
 import sqlite3
 from datetime import UTC, datetime, timedelta

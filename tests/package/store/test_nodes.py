@@ -1,4 +1,4 @@
-"""The remembered cluster members: one row per name, and permanent host keys."""
+"""The remembered cluster nodes: one row per name, and permanent host keys."""
 
 from datetime import timedelta
 
@@ -13,7 +13,7 @@ def cluster_node(name: str) -> KnownNode:
     return KnownNode(name=name, address="10.0.0.1", fingerprint="AA:BB", seen_at=now())
 
 
-async def test_lists_the_most_recently_seen_members_first(store: Store) -> None:
+async def test_lists_the_most_recently_seen_nodes_first(store: Store) -> None:
     """With all fields."""
     old = evolve(cluster_node("pve1"), seen_at=now() - timedelta(days=1))
     new = cluster_node("pve2")
@@ -30,7 +30,7 @@ async def test_a_name_has_one_row_and_keeps_its_host_keys(store: Store) -> None:
     assert store.read(nodes.everyone) == (evolve(renewed, ssh_host_keys=("ssh-ed25519 AAAA",)),)
 
 
-async def test_returns_the_number_of_deleted_members(store: Store) -> None:
+async def test_returns_the_number_of_deleted_nodes(store: Store) -> None:
     """Their host keys are deleted too."""
     await store.write(lambda db: nodes.remember(db, [cluster_node("pve1"), cluster_node("pve2")]))
     await store.write(lambda db: nodes.pin_host_keys(db, "pve1", ["ssh-ed25519 AAAA"]))

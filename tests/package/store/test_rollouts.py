@@ -1,4 +1,4 @@
-"""A renewal stops at a member that was rebuilt with failed steps."""
+"""A rollout stops at a node that was rebuilt with failed steps."""
 
 import pytest
 
@@ -45,7 +45,7 @@ def test_continues_after_a_repair(db):
 
 @pytest.mark.parametrize("kind", [Kind.REBUILD, Kind.PROFILE])
 @pytest.mark.parametrize("outcome", [Outcome.FAILED, Outcome.CANCELLED, None])
-def test_pauses_and_resumes_with_the_next_member(db, kind, outcome):
+def test_pauses_and_resumes_with_the_next_node(db, kind, outcome):
     renew_first(db, network=outcome, kind=kind)
     assert "pve1 is done, but these steps failed: network." in step(db).reason
     rollouts.pause(db, step(db))
@@ -65,7 +65,7 @@ def test_the_end_of_another_pause_accepts_no_failure(db):
     assert isinstance(step(db), Pause)
 
 
-def test_is_not_complete_after_a_failure_on_the_last_member(db):
+def test_is_not_complete_after_a_failure_on_the_last_node(db):
     renew_first(db, nodes=1, network=Outcome.FAILED)
     rollouts.pause(db, step(db))
     rollouts.resume(db)

@@ -1,4 +1,4 @@
-"""The loops of the schedule, the renewal and the notification about pending updates, on a mock clock."""
+"""The loops of the schedule, the rollout and the notification about pending updates, on a mock clock."""
 
 import time
 from contextlib import asynccontextmanager
@@ -45,7 +45,7 @@ CURL = Updates(packages=(Package("curl", "1", "2"),))
 
 
 class Lab:
-    """The real scheduler, renewer and database. It stands in for the members and their updates."""
+    """The real scheduler, renewer and database. It stands in for the nodes and their updates."""
 
     def __init__(self, store):
         self.store = store
@@ -338,7 +338,7 @@ async def test_is_silent_without_work(lab, autojump_clock, found, restart_hosts,
 
 @pytest.mark.parametrize(("update_seconds", "check_seconds"), [(4 * HOUR, 0), (3 * HOUR - 150, 60)])
 async def test_ends_when_the_window_has_closed(lab, autojump_clock, update_seconds, check_seconds):
-    """Also during the checks of the next member."""
+    """Also during the checks of the next node."""
     lab.update_seconds = update_seconds
     lab.check_seconds = check_seconds
     await lab.run_until(2 * DAY)
@@ -358,7 +358,7 @@ async def test_says_once_why_it_does_not_start(lab, autojump_clock):
     assert message.endswith("quorum: It is lost")
 
 
-async def test_leaves_another_renewal_alone(lab, autojump_clock):
+async def test_leaves_another_rollout_alone(lab, autojump_clock):
     await lab.rollout_runner.start(ClusterUpdateRequest(), "anna", Kind.UPDATE)
     await lab.rollout_runner.pause("a problem")
     await lab.run_until(DAY)
@@ -421,7 +421,7 @@ async def test_does_not_shut_down_the_guest_that_runs_provd(lab, autojump_clock,
 
 
 async def test_pending_updates_are_announced_once_and_at_most_daily(lab, autojump_clock):
-    """For all members, although they answer one by one. provd restarts in between."""
+    """For all nodes, although they answer one by one. provd restarts in between."""
     await lab.ask_all(lab.hosts[:1])
     async with lab.running(lab.announce):
         await trio.sleep(200)

@@ -98,7 +98,7 @@ async def host_in(
 
 
 def report_of(*cluster_nodes: str) -> ClusterReport:
-    """The last check of a healthy cluster, in which only its members are known."""
+    """The last check of a healthy cluster, in which only its nodes are known."""
     at = datetime(2026, 3, 1, 12, tzinfo=UTC)
     nodes = tuple(
         Node(name=name, nodeid=number, online=True) for number, name in enumerate(cluster_nodes, start=1)

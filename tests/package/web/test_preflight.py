@@ -1,4 +1,4 @@
-"""The preflight checks in the API, with three simulated members over HTTPS and a real database."""
+"""The preflight checks in the API, with three simulated nodes over HTTPS and a real database."""
 
 from collections.abc import AsyncIterator, Collection
 from contextlib import asynccontextmanager
@@ -126,7 +126,7 @@ async def test_a_preflight_changes_nothing(lab: World) -> None:
     assert lab.untouched(host)
 
 
-async def test_a_member_with_guests_is_not_rebuilt(lab: World) -> None:
+async def test_a_node_with_guests_is_not_rebuilt(lab: World) -> None:
     """409 with the blocking checks. `force` needs the right hostname, else 422, and is logged."""
     with lab.cluster.edit() as state:
         state.guests.append(Guest(vmid=101, node="pve3"))
@@ -159,7 +159,7 @@ async def test_a_member_with_guests_is_not_rebuilt(lab: World) -> None:
 
 
 async def test_some_checks_cannot_be_overridden(tmp_path: Path) -> None:
-    """For example for the last member of a cluster."""
+    """For example for the last node of a cluster."""
     async with world(tmp_path, nodes=1) as lab:
         host = await lab.register("pve1")
         view = await lab.observe(host)
@@ -221,8 +221,8 @@ async def test_a_refused_password_is_an_error_at_its_field(
     assert lab.untouched(host)
 
 
-async def test_the_other_members_judge_a_password(lab: World) -> None:
-    """One of them is enough. The host itself, or a member that is off, changes nothing."""
+async def test_the_other_nodes_judge_a_password(lab: World) -> None:
+    """One of them is enough. The host itself, or a node that is off, changes nothing."""
     host = await lab.register("pve3")
     await lab.observe(host)
     set_passwords(lab, pve2="of pve2", pve3="of pve3")
@@ -248,7 +248,7 @@ async def test_a_missing_password(tmp_path: Path) -> None:
         assert lab.untouched(host)
 
 
-async def test_a_standalone_host_may_be_a_member_until_the_cluster_answers(tmp_path: Path) -> None:
+async def test_a_standalone_host_may_be_a_node_until_the_cluster_answers(tmp_path: Path) -> None:
     async with world(tmp_path, standing=False) as lab:
         host = await lab.register("alone", HostOptions(cluster=Membership.NONE))
         assert of(await lab.observe(host), "machine")["result"] == "unknown"
@@ -293,7 +293,7 @@ async def test_errors_name_the_field(lab: World, query: str, body: dict[str, Any
     assert problem["field"] == field
 
 
-async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_node_that_hangs_times_out(lab: World, monkeypatch: pytest.MonkeyPatch) -> None:
     """Its facts are unknown. The other checks are complete."""
     monkeypatch.setattr("provd.provisioning.preflight.collect.ASK_SECONDS", 0.1)
     host = await lab.register("pve9")

@@ -55,7 +55,7 @@ class Lab:
         return Ended(done.returncode, done.stdout.decode(), done.stderr.decode())
 
     async def join(self, *options: str) -> None:
-        """Make the newcomer a member: add it on pve1, hand it corosync's files, and start its services."""
+        """Make the newcomer a node: add it on pve1, hand it corosync's files, and start its services."""
         machine = Machine(self.newcomer)
         own = machine.read()
         done = [

@@ -1,4 +1,4 @@
-"""Running members of a simulated cluster, each with a real API server and a real sshd."""
+"""Running nodes of a simulated cluster, each with a real API server and a real sshd."""
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -26,7 +26,7 @@ class ClusterNodes:
     nursery: trio.Nursery
 
     async def ssh(self, who: str, command: str, *, key: Path | None = None) -> Ended:
-        """Run a command on the member `who`, or on whatever has that address."""
+        """Run a command on the node `who`, or on whatever has that address."""
         known = self.nodes.get(who)
         port = self.cluster.read().ssh_port
         return await ssh(known.ip if known else who, port, key or self.key, command)
@@ -40,7 +40,7 @@ class ClusterNodes:
 
 
 async def ssh(ip: str, port: int, key: Path, command: str) -> Ended:
-    """Run a command on the member `who`, or on the machine with that address."""
+    """Run a command on the node `who`, or on the machine with that address."""
     options = ("StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null", "BatchMode=yes", "LogLevel=ERROR")
     flags = [word for option in options for word in ("-o", option)]
     done = await trio.run_process(

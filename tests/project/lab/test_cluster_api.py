@@ -460,7 +460,7 @@ async def test_add_and_delete(lab: Lab) -> None:
     ],
 )
 async def test_rejected_additions(lab: Lab, parameters: dict[str, Any], reason: str) -> None:
-    """With status 500 and the message of the member."""
+    """With status 500 and the message of the node."""
     async with lab.root_session() as client:
         answer = await client.post("/cluster/config/nodes/pve5", json=parameters)
         assert answer.status_code == 500

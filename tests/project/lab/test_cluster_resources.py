@@ -156,7 +156,7 @@ async def test_a_certificate_that_ends_soon(lab: Lab) -> None:
 
 
 async def test_history(lab: Lab) -> None:
-    """Changes of members, votes and quorum, for example a join or a crash, have one line each."""
+    """Changes of nodes, votes and quorum, for example a join or a crash, have one line each."""
     lab.cluster.add_cluster_node("pve2", "127.77.0.2")
     await lab.join()
     with lab.cluster.edit() as state:

@@ -215,7 +215,7 @@ Membership information
 """
 
 
-async def test_status_of_a_member(lab: Lab) -> None:
+async def test_status_of_a_node(lab: Lab) -> None:
     """The table has the exact columns. Offline nodes are missing."""
     lab.cluster.add_cluster_node("pve2", "127.77.0.2", online=False)
     lab.cluster.add_cluster_node("pve3", "127.77.0.3")
@@ -431,7 +431,7 @@ async def test_delnode_lock_busy(lab: Lab) -> None:
 
 
 async def test_addnode(lab: Lab) -> None:
-    """The member's side of a join by SSH prints only whether it reuses an old name."""
+    """The node's side of a join by SSH prints only whether it reuses an old name."""
     words = ("pvecm", "addnode", "pve5", "--link0", NEWCOMER, "--apiversion", "1")
     ended = await lab.run(lab.cluster_node, *words)
     assert ended.out == ""
@@ -490,8 +490,8 @@ def test_cluster_is_shared_by_its_directory(tmp_path: Path) -> None:
         Cluster.open(tmp_path / "nowhere")
 
 
-def test_member_root(tmp_path: Path) -> None:
-    """A quorate member has the files of the cluster and passes Proxmox's own quorum test."""
+def test_node_root(tmp_path: Path) -> None:
+    """A quorate node has the files of the cluster and passes Proxmox's own quorum test."""
     cluster = Cluster.create(tmp_path / "c", ip=NODE)
     root = tmp_path / "m"
     install_pve_tools(root, cluster_dir=cluster.directory, hostname="pve1", ip=NODE, joined=True)

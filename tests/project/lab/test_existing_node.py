@@ -1,4 +1,4 @@
-"""A simulated machine that is a cluster member from the start."""
+"""A simulated machine that is a cluster node from the start."""
 
 import subprocess
 from collections.abc import AsyncIterator
@@ -43,7 +43,7 @@ class Scene:
 
 @asynccontextmanager
 async def open_scene(directory: Path) -> AsyncIterator[Scene]:
-    """Two running members, pve3 which is off, and a daemon that boots machines from their local disk."""
+    """Two running nodes, pve3 which is off, and a daemon that boots machines from their local disk."""
     async with scripted_daemon() as daemon, open_nodes(directory, 2) as nodes:
         daemon.armed = False
         daemon.answer = ANSWER.replace("nuc1.lab.example", "pve3.lab.example")
@@ -68,7 +68,7 @@ async def scene(tmp_path: Path) -> AsyncIterator[Scene]:
         yield scene
 
 
-async def test_it_is_a_member_when_it_runs(scene: Scene) -> None:
+async def test_it_is_a_node_when_it_runs(scene: Scene) -> None:
     """Offline while it is off. Its disk is never erased."""
     assert scene.nodes.online() == PVE3_OFF
     scene.press()
@@ -101,7 +101,7 @@ async def test_removed_and_booted_again(scene: Scene) -> None:
 
 
 async def test_disarmed_over_ssh_and_restarted(scene: Scene) -> None:
-    """One SSH command disables its services and restarts it. It is no longer a member then."""
+    """One SSH command disables its services and restarts it. It is no longer a node then."""
     scene.press()
     await scene.idle()
     boots = scene.machine.boots
@@ -120,7 +120,7 @@ async def test_disarmed_over_ssh_and_restarted(scene: Scene) -> None:
 
 @pytest.mark.parametrize("forced", [False, True])
 async def test_a_whole_rebuild_by_hand(scene: Scene, forced: bool) -> None:
-    """From network boot to a member again: removed before, or joined with --force."""
+    """From network boot to a node again: removed before, or joined with --force."""
     scene.press()
     await scene.idle()
     cluster = scene.nodes.cluster

@@ -372,7 +372,7 @@ async def test_reboot_and_poweroff_from_within(make: Callable[..., Machine], key
     assert machine.wipes() == 1
 
 
-async def test_a_member_comes_and_goes_with_its_power(
+async def test_a_node_comes_and_goes_with_its_power(
     make: Callable[..., Machine], key: Path, tmp_path: Path
 ) -> None:
     """After a join it is online while it runs. After a new installation it must join again."""

@@ -1,4 +1,4 @@
-"""Running members of a simulated cluster: SSH, power, services, removal and joining again."""
+"""Running nodes of a simulated cluster: SSH, power, services, removal and joining again."""
 
 from collections.abc import AsyncIterator
 from pathlib import Path
@@ -30,7 +30,7 @@ async def api_answers(lab: ClusterNodes, name: str) -> bool:
     return any(row["type"] == "node" and row["local"] and row["name"] == name for row in rows)
 
 
-async def test_seven_members(tmp_path: Path) -> None:
+async def test_seven_nodes(tmp_path: Path) -> None:
     """They run at the same time, each with its own host keys."""
     async with open_nodes(tmp_path, 7) as lab:
         said = [(await lab.ssh(name, "hostname; pvecm nodes | grep -c pve")).out for name in lab.nodes]
@@ -40,7 +40,7 @@ async def test_seven_members(tmp_path: Path) -> None:
 
 
 async def test_authorized_keys(three: ClusterNodes, tmp_path: Path) -> None:
-    """One file applies to all members. Unknown and removed keys are rejected."""
+    """One file applies to all nodes. Unknown and removed keys are rejected."""
     outsider = tmp_path / "stranger"
     from deploy.lab.cluster.node.ssh_keys import make_key
 
@@ -57,7 +57,7 @@ async def test_authorized_keys(three: ClusterNodes, tmp_path: Path) -> None:
 
 @needs("sshd")
 async def test_power(three: ClusterNodes) -> None:
-    """A member that is off is unreachable and offline. `reboot` switches it off and on."""
+    """A node that is off is unreachable and offline. `reboot` switches it off and on."""
     assert await api_answers(three, "pve2")
     sshd = three.nodes["pve2"].ssh_server
     await three.nodes["pve2"].power_off()
@@ -77,7 +77,7 @@ async def test_power(three: ClusterNodes) -> None:
 
 
 async def test_corosync_by_systemctl(three: ClusterNodes) -> None:
-    """A member with stopped corosync is offline and reports no quorum."""
+    """A node with stopped corosync is offline and reports no quorum."""
     assert (await three.ssh("pve3", "systemctl stop corosync; test -e $PROVD_ROOT/etc/pve/local")).status == 1
     assert not three.online()["pve3"]
     assert (await three.ssh("pve3", "systemctl is-active corosync pve-cluster pveproxy")).out == (
@@ -137,7 +137,7 @@ async def test_pmxcfs_stops_and_starts(three: ClusterNodes) -> None:
     assert (three.cluster.pve / "nodes/pve3/pve-ssl.pem").exists()
 
 
-async def test_disarmed_member_does_not_come_back(three: ClusterNodes) -> None:
+async def test_disarmed_node_does_not_come_back(three: ClusterNodes) -> None:
     """Disabled services stay off when the old system boots. No key works."""
     disarm = (
         "systemctl disable --now pve-ha-lrm pve-ha-crm corosync pve-cluster"
@@ -198,8 +198,8 @@ async def test_removed_while_it_runs(three: ClusterNodes) -> None:
     assert (await three.ssh("pve1", three_left)).out == "pve1\npve2\npve3\n"
 
 
-async def test_leftovers_of_a_removed_node(three: ClusterNodes) -> None:
-    """Its directory and key are kept. A quorate member can save and remove them."""
+async def test_unfinished_steps_of_a_removed_node(three: ClusterNodes) -> None:
+    """Its directory and key are kept. A quorate node can save and remove them."""
     await three.nodes["pve3"].power_off()
     await three.ssh("pve1", "pvecm delnode pve3")
     listed = (await three.ssh("pve2", "ls $PROVD_ROOT/etc/pve/nodes/pve3")).out.split()
@@ -243,10 +243,10 @@ async def test_removed_configuration_comes_back_with_a_change(three: ClusterNode
     assert conf.read_bytes() == (three.cluster.pve / "corosync.conf").read_bytes()
 
 
-async def test_missed_change_of_members(three: ClusterNodes) -> None:
-    """Corosync exits on a member that was off during a change, until it gets the new corosync.conf.
+async def test_missed_change_of_nodes(three: ClusterNodes) -> None:
+    """Corosync exits on a node that was off during a change, until it gets the new corosync.conf.
 
-    Online members get it automatically.
+    Online nodes get it automatically.
     """
     await three.nodes["pve2"].power_off()
     with three.cluster.edit() as state:

@@ -17,7 +17,7 @@ async def cluster_with(
         await world.start()
         machines = []
         hosts = []
-        for number in numbers:  # one after the other: a member that is off misses changes of the cluster
+        for number in numbers:  # one after the other: a node that is off misses changes of the cluster
             machines.append(world.node_machine(number))
             hosts.append(await world.register_node(machines[-1]))
             await world.power_on_node(machines[-1])

@@ -8,7 +8,7 @@ ROLLOUT = "/api/cluster/renewal"
 
 
 async def until(world: World, *keys: str) -> Json:
-    """The renewal, as soon as one of these fields has a value."""
+    """The rollout, as soon as one of these fields has a value."""
     with trio.fail_after(4 * world.time_limit):
         found = await world.watch(
             lambda: world.call("GET", ROLLOUT),

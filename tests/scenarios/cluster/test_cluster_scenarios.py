@@ -1,4 +1,4 @@
-"""Problems in the cluster while provd changes it: members go down, or an operator makes changes."""
+"""Problems in the cluster while provd changes it: nodes go down, or an operator makes changes."""
 
 from pathlib import Path
 
@@ -17,7 +17,7 @@ FIVE = WHOLE | {"pve4": True, "pve5": True}
 
 
 def exactly(world: World, states: dict[str, bool], *, version: int, kept: tuple[str, ...] = ()) -> None:
-    """The cluster has these members, `version` changes of its configuration, and no lock is held.
+    """The cluster has these nodes, `version` changes of its configuration, and no lock is held.
 
     Only the nodes in `kept` have a directory without being a member.
     """
@@ -38,10 +38,10 @@ async def done(world: World, operation: Json) -> list[str]:
     return messages
 
 
-# --- a member leaves ----------------------------------------------------------------------------------
+# --- a node leaves ----------------------------------------------------------------------------------
 
 
-async def test_waits_while_all_other_members_are_down(tmp_path: Path) -> None:
+async def test_waits_while_all_other_nodes_are_down(tmp_path: Path) -> None:
     """The reason is reported. The rebuild continues when they are back."""
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         version = world.cluster.read().config_version
@@ -61,8 +61,8 @@ async def test_waits_while_all_other_members_are_down(tmp_path: Path) -> None:
         assert machine.wipes() == 1
 
 
-async def test_other_members_go_down_before_the_node_is_removed(tmp_path: Path) -> None:
-    """It stays a member while its vote is needed. provd removes it through any member that it can reach."""
+async def test_other_nodes_go_down_before_the_node_is_removed(tmp_path: Path) -> None:
+    """It stays a node while its vote is needed. provd removes it through any node that it can reach."""
     async with cluster_with(tmp_path, 5, nodes=4) as (world, [machine], [host]):
         version = world.cluster.read().config_version
         with exclusive(PveRoot(machine.root).document):  # its services cannot be disabled yet
@@ -102,8 +102,8 @@ async def test_an_operator_removes_the_node_first(tmp_path: Path) -> None:
         assert world.cluster.read().nodes["pve3"].nodeid == before.nodes["pve3"].nodeid
 
 
-async def test_the_configured_member_is_rebuilt(tmp_path: Path) -> None:
-    """provd uses the other members, which it knows from an earlier connection."""
+async def test_the_configured_node_is_rebuilt(tmp_path: Path) -> None:
+    """provd uses the other nodes, which it knows from an earlier connection."""
     async with open_world(tmp_path, nodes=2, trusted=True) as world:
         machine = world.node_machine(3)
 
@@ -123,7 +123,7 @@ async def test_the_configured_member_is_rebuilt(tmp_path: Path) -> None:
         with world.cluster.edit() as state:
             state.timings.mixed_certificates = 1000.0
         operation = await world.rebuild(host)
-        # The cluster is also checked while the new system has a certificate that no member knows.
+        # The cluster is also checked while the new system has a certificate that no node knows.
         await world.until(host, "first_boot", "joining", "ready")
         await world.call("POST", "/api/cluster")
         await done(world, operation)
@@ -182,7 +182,7 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
         assert never_below_quorum(world) is True
 
 
-# --- a member keeps its entry -------------------------------------------------------------------------
+# --- a node keeps its entry -------------------------------------------------------------------------
 
 
 async def test_a_kept_entry_keeps_number_and_votes(tmp_path: Path) -> None:
@@ -221,7 +221,7 @@ async def test_a_join_can_be_retried_after_the_configuration_changed(tmp_path: P
         assert machine.wipes() == 1
 
 
-async def test_members_that_went_down_while_the_daemon_was_stopped_are_noticed(tmp_path: Path) -> None:
+async def test_nodes_that_went_down_while_the_daemon_was_stopped_are_noticed(tmp_path: Path) -> None:
     """A host is not added while the cluster would lose its quorum, even if it already has the lock."""
     async with open_world(tmp_path, nodes=3) as world:
         world.set_faults(udp_blocked=True)

@@ -7,7 +7,7 @@ from scenarios.cluster.rollouts import ROLLOUT, until
 
 
 async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path):
-    """A job that fails pauses the renewal until a repair has completed it. A disabled one stays disabled."""
+    """A job that fails pauses the rollout until a repair has completed it. A disabled one stays disabled."""
     async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], [host]):
         qdevice.set_up(world.cluster)
         with world.cluster.edit() as state:
@@ -58,7 +58,7 @@ async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path):
         assert "private key of the cluster" not in world.log.read_text()
 
 
-async def test_a_member_with_replicas_is_removed_only_if_it_is_offline(tmp_path):
+async def test_a_node_with_replicas_is_removed_only_if_it_is_offline(tmp_path):
     async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve1"))

@@ -1,4 +1,4 @@
-"""A member leaves only if it can come back, also after provd was restored on a new machine."""
+"""A node leaves only if it can come back, also after provd was restored on a new machine."""
 
 import shutil
 
@@ -19,8 +19,8 @@ async def problems(world):
     }
 
 
-async def test_a_download_that_fails_after_the_checks_keeps_the_member(tmp_path):
-    """An operator can override the check. The member then keeps its address."""
+async def test_a_download_that_fails_after_the_checks_keeps_the_node(tmp_path):
+    """An operator can override the check. The node then keeps its address."""
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         # Saving the settings comes between the checks and the departure.
         pvesm = machine.root / "usr/local/bin/pvesm"

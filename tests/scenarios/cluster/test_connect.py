@@ -1,4 +1,4 @@
-"""From a provd without a cluster to a new member."""
+"""From a provd without a cluster to a new node."""
 
 import json
 import re
@@ -21,7 +21,7 @@ from support.daemon.command import provd
 from support.daemon.world import open_world
 
 
-async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(unconnected, tmp_path):
+async def test_connects_with_a_second_factor_imports_nodes_and_leaves_nothing(unconnected, tmp_path):
     world = unconnected
     config = unconnected.lab.configuration
     node = world.node_machine(2)
@@ -77,7 +77,7 @@ async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(
     [address] = [check["message"] for check in report["checks"] if check["name"] == "address"]
     assert f"keeps {node.ip}" in address
 
-    # A member that appears later is imported by itself, and one whose host was removed is not.
+    # A node that appears later is imported by itself, and one whose host was removed is not.
     await world.call("DELETE", f"/api/hosts/{pve2['id']}?cluster=keep", expect=204)
     await world.power_on_node(late)
     await world.restart_killed()

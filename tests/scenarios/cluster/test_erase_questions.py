@@ -28,7 +28,7 @@ async def answered(world, answer, *words, terminal=True):
     return ended.returncode, ended.stderr.decode()
 
 
-async def test_a_renewal_of_all_members_needs_the_name_of_the_cluster(tmp_path):
+async def test_a_rollout_of_all_nodes_needs_the_name_of_the_cluster(tmp_path):
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, _, _):
         name = world.cluster.read().name
         status, said = await answered(world, "y\ny", "cluster", "renew")

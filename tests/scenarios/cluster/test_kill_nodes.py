@@ -1,4 +1,4 @@
-"""kill -9 while a member leaves: the operation finishes, and no step runs twice.
+"""kill -9 while a node leaves: the operation finishes, and no step runs twice.
 
 Each test stops the operation at a certain step before it kills the daemon: the cluster's lock is busy, HA
 does not move a service, or an sshd is stopped (SIGSTOP).
@@ -69,7 +69,7 @@ async def assert_rebuilt_once(world: World, machine: Machine, operation: Json, v
 
 
 async def test_killed_after_each_step(tmp_path: Path) -> None:
-    """Until the old system of a drained member restarts."""
+    """Until the old system of a drained node restarts."""
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         version = world.cluster.read().config_version
         with world.cluster.edit() as state:

@@ -1,6 +1,6 @@
-"""Rebuilds of cluster members: they leave the cluster, are reinstalled, and join again.
+"""Rebuilds of cluster nodes: they leave the cluster, are reinstalled, and join again.
 
-With an SSH key to the cluster, provd removes a member while it runs, and restarts it. Without one, the
+With an SSH key to the cluster, provd removes a node while it runs, and restarts it. Without one, the
 operator switches the machine off and on, and provd removes it while it is offline.
 """
 
@@ -19,7 +19,7 @@ from support.fake_root import FakeRoot
 from support.timeouts import TIMEOUT
 
 
-async def test_a_member_is_removed_rebuilt_and_joins_again(tmp_path: Path) -> None:
+async def test_a_node_is_removed_rebuilt_and_joins_again(tmp_path: Path) -> None:
     """Without an action by the operator. It keeps its node ID, votes and addresses."""
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         before = world.cluster.read().nodes["pve3"]
@@ -46,8 +46,8 @@ async def test_a_member_is_removed_rebuilt_and_joins_again(tmp_path: Path) -> No
         assert world.rows("SELECT * FROM locks") == []
 
 
-async def test_without_an_ssh_key_the_operator_switches_the_member_off(tmp_path: Path) -> None:
-    """Until then, it stays a member."""
+async def test_without_an_ssh_key_the_operator_switches_the_node_off(tmp_path: Path) -> None:
+    """Until then, it stays a node."""
     async with cluster_with(tmp_path, 3, nodes=2, trusted=False) as (world, [machine], [host]):
         operation = await world.rebuild(host)
         await world.until(host, "pxe_ready")
@@ -60,7 +60,7 @@ async def test_without_an_ssh_key_the_operator_switches_the_member_off(tmp_path:
         assert never_below_quorum(world)
 
 
-async def test_a_member_leaves_a_cluster_of_two(tmp_path: Path) -> None:
+async def test_a_node_leaves_a_cluster_of_two(tmp_path: Path) -> None:
     """The other one loses its quorum only until provd lowers the expected votes."""
     async with cluster_with(tmp_path, 2, nodes=1) as (world, [_], [host]):
         operation = await world.rebuild(host)
@@ -76,7 +76,7 @@ async def test_a_member_leaves_a_cluster_of_two(tmp_path: Path) -> None:
 
 
 async def test_three_rebuilds_at_once_on_five_nodes(tmp_path: Path) -> None:
-    """One member leaves at a time, so the cluster always has quorum."""
+    """One node leaves at a time, so the cluster always has quorum."""
     async with cluster_with(tmp_path, 3, 4, 5, nodes=2) as (world, machines, hosts):
         operations = [await world.rebuild(host) for host in hosts]
         for operation in operations:
@@ -142,7 +142,7 @@ async def test_guests_return_after_a_restart(tmp_path: Path) -> None:
 
 
 async def test_a_guest_is_never_stopped_hard(tmp_path: Path) -> None:
-    """If it does not shut down, the rebuild fails before the member leaves."""
+    """If it does not shut down, the rebuild fails before the node leaves."""
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=101, node="pve3", type="lxc", shuts_down=False))
@@ -191,7 +191,7 @@ async def test_a_cancelled_rebuild_gives_ceph_its_node_back(tmp_path: Path) -> N
 
 
 async def test_cancelling_a_waiting_rebuild_changes_nothing(tmp_path: Path) -> None:
-    """It waits because only one of three members can be away."""
+    """It waits because only one of three nodes can be away."""
     async with cluster_with(tmp_path, 2, 3, nodes=1, trusted=False) as (world, [_, second], hosts):
         first = await world.rebuild(hosts[0])
         await world.until(hosts[0], "pxe_ready")
@@ -231,7 +231,7 @@ async def test_backups_guests_and_osds_are_not_erased(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("trusted", [True, False], ids=["key", "password"])
-async def test_a_member_is_decommissioned(tmp_path: Path, trusted: bool) -> None:
+async def test_a_node_is_decommissioned(tmp_path: Path, trusted: bool) -> None:
     """It leaves the cluster, is switched off, and is deleted in provd. Its disk is not erased."""
     async with cluster_with(tmp_path, 3, nodes=2, trusted=trusted) as (world, [machine], [host]):
         await world.call("DELETE", f"/api/hosts/{host['id']}", expect=409)
@@ -273,7 +273,7 @@ async def test_dialogs_ask_for_no_password_with_token_and_key(tmp_path: Path) ->
 
 
 async def test_a_host_is_removed_right_after_its_join(tmp_path: Path) -> None:
-    """The other members forward no request to it for a minute, and only it can say that it has no Ceph."""
+    """The other nodes forward no request to it for a minute, and only it can say that it has no Ceph."""
     async with cluster_with(tmp_path, nodes=2) as (world, _, _):
         host, built = await world.whole_rebuild(world.machine(1))
         assert built["outcome"] == "done"

@@ -1,4 +1,4 @@
-"""A member is not erased, whatever its host is called."""
+"""A node is not erased, whatever its host is called."""
 
 import pytest
 
@@ -8,7 +8,7 @@ from support.daemon.world import open_world
 
 
 @pytest.mark.parametrize("trusted", [True, False], ids=["key", "password"])
-async def test_a_member_under_another_name_is_not_erased(tmp_path, trusted):
+async def test_a_node_under_another_name_is_not_erased(tmp_path, trusted):
     async with open_world(tmp_path, nodes=2, trusted=trusted) as world:
         await world.start()
         machine = world.node_machine(3)
@@ -35,7 +35,7 @@ async def test_a_member_under_another_name_is_not_erased(tmp_path, trusted):
         assert (await world.register(machine))["hostname"] == "pve3"
 
 
-async def test_a_member_that_boots_from_a_new_card_gets_no_answer_file(tmp_path):
+async def test_a_node_that_boots_from_a_new_card_gets_no_answer_file(tmp_path):
     async with open_world(tmp_path, nodes=2, trusted=True) as world:
         await world.start()
         node = world.node_machine(3)

@@ -1,4 +1,4 @@
-"""An image for another processor is noticed before a member leaves its cluster."""
+"""An image for another processor is noticed before a node leaves its cluster."""
 
 from pathlib import Path
 
@@ -11,7 +11,7 @@ async def checks_of(world: World, host: Json) -> list[tuple[str, str]]:
     return [(check["result"], check["message"]) for check in report["checks"] if check["name"] == "processor"]
 
 
-async def test_blocks_a_member_and_warns_a_new_machine(tmp_path: Path) -> None:
+async def test_blocks_a_node_and_warns_a_new_machine(tmp_path: Path) -> None:
     async with cluster_with(tmp_path, 3, nodes=2) as (world, _, [cluster_node]):
         new = await world.register(world.machine(4))
         assert await checks_of(world, cluster_node) == []

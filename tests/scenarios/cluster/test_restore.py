@@ -1,4 +1,4 @@
-"""A member that was set up by hand comes back as itself."""
+"""A node that was set up by hand comes back as itself."""
 
 import pytest
 
@@ -14,7 +14,7 @@ OPEN_VSWITCH = "ovs_type OVSBridge\n    ovs_ports nic0"
 @pytest.mark.parametrize(
     ("bridge", "adopt"), [(LINUX_BRIDGE, False), (OPEN_VSWITCH, True)], ids=["renew", "adopt"]
 )
-async def test_a_renewal_restores_the_member(tmp_path, bridge, adopt):
+async def test_a_rollout_restores_the_node(tmp_path, bridge, adopt):
     async with handmade(tmp_path, bridge) as (world, machine, host, files):
         config = world.lab.configuration
         links = world.cluster.read().nodes["pve3"].links
@@ -57,7 +57,7 @@ async def test_a_clean_system_gets_no_old_file(tmp_path):
         assert changed(machine, files) == set(files)
 
 
-async def test_a_difference_pauses_the_renewal(tmp_path):
+async def test_a_difference_pauses_the_rollout(tmp_path):
     """The script of the profile causes it."""
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, machines, hosts):
         FakeRoot(machines[0].root).put(SNIPPET, "#cloud-config\n")

@@ -1,4 +1,4 @@
-"""The renewal of a whole cluster: its members are rebuilt one at a time, and no guest stops."""
+"""The rollout of a whole cluster: its nodes are rebuilt one at a time, and no guest stops."""
 
 import os
 import sqlite3
@@ -15,8 +15,8 @@ from support.daemon.world import open_world
 from support.timeouts import TIMEOUT
 
 
-async def test_three_members_are_renewed(tmp_path: Path) -> None:
-    """Their guests run all the time, also if provd is killed. A failed rebuild pauses the renewal."""
+async def test_three_nodes_are_renewed(tmp_path: Path) -> None:
+    """Their guests run all the time, also if provd is killed. A failed rebuild pauses the rollout."""
     async with cluster_with(tmp_path, 2, 3, 4, nodes=1) as (world, machines, hosts):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100 + number, node=f"pve{number}") for number in range(1, 5)]

@@ -102,7 +102,7 @@ class Replay:
             (directory / f"50-pmx-{name}.link").write_text(text)
 
     async def join(self):
-        """The installed machine becomes a member, and has the files that the join of the release left."""
+        """The installed machine becomes a node, and has the files that the join of the release left."""
         machine = self.machine
         await self.world.power_off(machine)
         self.world.cluster.add_cluster_node("pve3", machine.ip, online=False, root=machine.root)

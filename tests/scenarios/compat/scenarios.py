@@ -216,7 +216,7 @@ async def run_command(world, *words):
 
 
 async def rebuild():
-    """Of a member, which passes through all states."""
+    """Of a node, which passes through all states."""
     async with running() as world:
         machine, host = await cluster_node(world)
         with world.cluster.edit() as state:
@@ -503,7 +503,7 @@ async def repair():
 
 
 async def recovery_copy():
-    """With a member, a stored setting and a running inspection."""
+    """With a node, a stored setting and a running inspection."""
     async with running() as world:
         await cluster_node(world)
         await world.register(world.machine(4), hostname="spare")

@@ -20,7 +20,7 @@ async def assert_rebuilt(world, replay):
 
 
 @stopped("rebuild-draining", "rebuild-pxe_ready")
-async def test_a_member_that_still_runs_is_rebuilt(tmp_path, file):
+async def test_a_node_that_still_runs_is_rebuilt(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
         await replay.update()
@@ -53,7 +53,7 @@ async def test_an_installer_without_an_answer_file_gets_one(tmp_path, file):
 
 
 @stopped("rebuild-installing", "rebuild-installed", "rebuild-first_boot", "rebuild-joining", "rebuild-joined")
-async def test_an_erased_machine_becomes_a_member(tmp_path, file):
+async def test_an_erased_machine_becomes_a_node(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.install("rebuild", file.stem.removeprefix("rebuild-"))
         if "join" in replay.snapshot:
@@ -83,7 +83,7 @@ async def test_a_rejoin_uses_the_key_of_the_failed_rebuild(tmp_path, file):
 
 
 @stopped("decommission")
-async def test_a_member_is_removed(tmp_path, file):
+async def test_a_node_is_removed(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
         await replay.update()
@@ -103,7 +103,7 @@ async def test_a_profile_is_applied(tmp_path, file):
 
 
 @stopped("renewal")
-async def test_a_renewal_ends(tmp_path, file):
+async def test_a_rollout_ends(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
         await replay.update()
@@ -127,7 +127,7 @@ async def test_a_maintenance_can_be_ended(tmp_path, file):
 
 
 @stopped("update")
-async def test_a_member_is_updated(tmp_path, file):
+async def test_a_node_is_updated(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
         offer_updates(replay.machine.root, KERNEL)
@@ -182,7 +182,7 @@ async def test_a_restart_of_the_cluster_ends(tmp_path, file):
 
 
 @stopped("replacement-started", "replacement-pxe_ready")
-async def test_a_dead_member_is_replaced(tmp_path, file):
+async def test_a_dead_node_is_replaced(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         replay.machine = world.node_machine(3) if "pve3" in replay.snapshot["members"] else world.machine(3)
         replay.machine.replace_disk("nvme0n1", serial="NEWDISK1")

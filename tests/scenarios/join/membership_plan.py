@@ -64,7 +64,7 @@ class Rebuild:
 
 @frozen
 class Renew:
-    """All members that are machines, one after the other."""
+    """All nodes that are machines, one after the other."""
 
     restart: bool = True
 
@@ -96,7 +96,7 @@ class PowerOn:
 
 @frozen
 class Down:
-    """Stops a member without a machine."""
+    """Stops a node without a machine."""
 
     cluster_node: int
 
@@ -148,16 +148,16 @@ Step = (
 @frozen
 class Plan:
     nodes: int
-    """The number of members without a machine."""
+    """The number of nodes without a machine."""
     node_machines: int
-    """The number of machines that are members at the start."""
+    """The number of machines that are nodes at the start."""
     newcomers: int
-    """The number of machines that are not members yet."""
+    """The number of machines that are not nodes yet."""
     trusted: bool
-    """Whether provd has an SSH key to the cluster. Then each member has guests, which provd migrates."""
+    """Whether provd has an SSH key to the cluster. Then each node has guests, which provd migrates."""
     steps: tuple[Step, ...]
     ceph: bool = False
-    """Whether the member machines have OSDs. Then each rebuild needs `force`."""
+    """Whether the node machines have OSDs. Then each rebuild needs `force`."""
 
 
 # --- playing them -------------------------------------------------------------------------------------
@@ -363,7 +363,7 @@ class Play:
             self.cut.discard(name)
 
     def _repair(self, name: str) -> None:
-        """Give a member that missed a change the current corosync.conf, as an operator would."""
+        """Give a node that missed a change the current corosync.conf, as an operator would."""
         node = self.world.cluster.read().nodes.get(name)
         if node is None or node.online or node.root is None:
             return

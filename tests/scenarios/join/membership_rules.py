@@ -50,7 +50,7 @@ def _is_deferred(play: Play, before: Moment, after: Moment) -> bool:
     if _is_caused_by_plan(play, after):
         return True
     if entered and len(after.nodes.keys() - entered) == 1:
-        return True  # a cluster of one has no quorum until the second member is online
+        return True  # a cluster of one has no quorum until the second node is online
     decided = min([after.time, *(_released(play, name, after.time) for name in gone)]) - HASTE
     unforeseen = {event.node for event in play.events if decided <= event.over <= after.time}
     missing = [name for name in unforeseen if after.nodes.get(name) == OFFLINE]
@@ -62,7 +62,7 @@ def _is_caused_by_plan(play: Play, moment: Moment) -> bool:
 
 
 def _only_one_left(before: Moment, after: Moment) -> bool:
-    """Whether all other members are online, so that provd may lower the expected votes."""
+    """Whether all other nodes are online, so that provd may lower the expected votes."""
     gone = [name for name in before.nodes if before.nodes[name] == ONLINE != after.nodes.get(name)]
     return len(gone) == 1 and all(after.nodes[name] == ONLINE for name in after.nodes if name not in gone)
 
@@ -123,7 +123,7 @@ def guests_restart_only_if_allowed(play: Play) -> None:
 
 
 def data_disks_are_intact(play: Play) -> None:
-    """The new system of a member uses them again."""
+    """The new system of a node uses them again."""
     ready = {hostname for (hostname,) in play.world.rows("SELECT hostname FROM hosts WHERE state = 'ready'")}
     nodes = [host["hostname"] for host in play.hosts[: play.plan.node_machines]]
     machines = dict(zip([host["hostname"] for host in play.hosts], play.machines, strict=True))
@@ -146,7 +146,7 @@ def disks_are_wiped_only_when_asked(play: Play) -> None:
 
 
 def ready_hosts_are_nodes(play: Play) -> None:
-    """All ready hosts and all members without an operation are online."""
+    """All ready hosts and all nodes without an operation are online."""
     online = play.world.node_states()
     for hostname, state, touched in play.world.rows(
         "SELECT hostname, state, (SELECT count(*) FROM operations WHERE host_id = hosts.id) FROM hosts"

@@ -99,7 +99,7 @@ async def test_wrong_choices_are_shown_before_the_start(world: World) -> None:
     assert await system_options(world, host) == (None, None)
 
 
-async def test_a_configured_file_system_comes_before_that_of_the_members(world: World) -> None:
+async def test_a_configured_file_system_comes_before_that_of_the_nodes(world: World) -> None:
     await world.start()
     _, host = await inspect_beside_a_mirror(world)
     await world.call("PATCH", f"/api/hosts/{host['id']}", {"options": {"filesystem": "xfs"}})

@@ -48,7 +48,7 @@ async def test_bare_machines_become_a_cluster(bare: World) -> None:
     again = await bare.call("POST", "/api/cluster/create", request, expect=409)
     assert "already has a cluster" in again["detail"]
 
-    # provd can forget it. Its members keep running.
+    # provd can forget it. Its nodes keep running.
     assert "Disconnect the cluster homelab?" in (await bare.client.get("/cluster")).text
     await bare.call("DELETE", "/api/cluster/create", expect=422)
     await bare.call("DELETE", "/api/cluster/create?name=homelab", expect=204)

@@ -65,7 +65,7 @@ async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_r
         assert world.cluster.read().ha_maintenance == []
 
 
-async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_guests(tmp_path):
+async def test_a_node_comes_back_updated_under_its_name_and_then_starts_its_guests(tmp_path):
     """The first attempt fails, so the retry has to remember the name."""
     async with open_world(tmp_path, nodes=2, trusted=True) as world:
         await world.start()

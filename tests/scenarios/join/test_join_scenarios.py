@@ -16,7 +16,7 @@ def add_cluster_nodes(world: World, **online: bool) -> None:
 
 
 async def test_a_host_waits_until_the_cluster_has_quorum(world: World) -> None:
-    """The reason is reported. When the member is back, the host joins."""
+    """The reason is reported. When the node is back, the host joins."""
     add_cluster_nodes(world, pve2=True)
     machine, operation = await started(world)
     await world.reported(operation, Event.HOST_SCRIPT_FETCHED)
@@ -27,8 +27,8 @@ async def test_a_host_waits_until_the_cluster_has_quorum(world: World) -> None:
     await assert_nothing_lingers(world, machine)
 
 
-async def test_a_new_member_behind_a_firewall(world: World) -> None:
-    """provd cannot compare its certificate, but another member confirms the join."""
+async def test_a_new_node_behind_a_firewall(world: World) -> None:
+    """provd cannot compare its certificate, but another node confirms the join."""
     world.set_faults(firewall_on_after_join=True)
     machine, operation = await started(world)
     assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)
@@ -49,8 +49,8 @@ async def test_a_join_continues_without_its_connection(world: World) -> None:
     await assert_nothing_lingers(world, machine)
 
 
-async def test_waits_until_a_member_can_confirm_the_join(world: World) -> None:
-    """The only other member restarts meanwhile."""
+async def test_waits_until_a_node_can_confirm_the_join(world: World) -> None:
+    """The only other node restarts meanwhile."""
     world.set_faults(udp_blocked=True)
     machine, operation = await started(world)
     await world.reported(operation, Event.JOIN_WAITS_FOR_QUORUM)
@@ -81,7 +81,7 @@ async def test_a_cancelled_join_leaves_nothing_before_the_next_one_starts(world:
 
 
 async def test_a_cancelled_join_reports_what_provd_cannot_remove(world: World) -> None:
-    """The only other member does not respond, and gets its quorum back by itself."""
+    """The only other node does not respond, and gets its quorum back by itself."""
     world.set_faults(udp_blocked=True)
     machine, operation = await started(world)
     await world.reported(operation, Event.JOIN_WAITS_FOR_QUORUM)

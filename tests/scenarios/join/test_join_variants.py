@@ -46,7 +46,7 @@ def archived(world):
     return {name: entry.content for name, entry in Archives(path, seal, 0).entries(archive)}
 
 
-async def test_a_member_is_rebuilt_with_ssh_key_and_token_only(tmp_path: Path) -> None:
+async def test_a_node_is_rebuilt_with_ssh_key_and_token_only(tmp_path: Path) -> None:
     """provd recognizes its machine over SSH, so nobody has to confirm it, and saves its settings."""
     async with open_world(tmp_path, nodes=2, trusted=True) as world:
         world.configure(lambda document: document["credentials"].pop("cluster_password_file"))

@@ -55,7 +55,7 @@ async def test_an_override_does_not_cover_another_result(tmp_path):
 
 
 @pytest.mark.usefixtures("hold")
-async def test_an_offline_member_comes_back_before_its_removal(tmp_path):
+async def test_an_offline_node_comes_back_before_its_removal(tmp_path):
     async with cluster_with(tmp_path / "lab", 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=101, node="pve3"))

@@ -1,4 +1,4 @@
-"""Guests move only to members that can run them, also on their way back."""
+"""Guests move only to nodes that can run them, also on their way back."""
 
 from deploy.lab.cluster.state import Guest, HaResource, HaRule
 from support.daemon.world import open_world

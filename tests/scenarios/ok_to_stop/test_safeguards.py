@@ -1,4 +1,4 @@
-"""A member stays as it is if something that its rebuild relies on is missing."""
+"""A node stays as it is if something that its rebuild relies on is missing."""
 
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.data_disks import Kind, write_data
@@ -9,7 +9,7 @@ from support.daemon.world import open_world
 from support.fake_root import FakeRoot
 
 
-async def test_a_member_stays_if_its_settings_cannot_be_saved(tmp_path):
+async def test_a_node_stays_if_its_settings_cannot_be_saved(tmp_path):
     """A Ceph node stays even if its rebuild is forced, and it cannot be removed."""
     async with open_world(tmp_path, nodes=2, trusted=True) as world:
         await world.start()
@@ -36,7 +36,7 @@ async def test_a_member_stays_if_its_settings_cannot_be_saved(tmp_path):
         assert world.node_states()["pve3"] is True
 
 
-async def test_a_member_does_not_leave_with_a_guest_that_arrived_after_the_checks(tmp_path):
+async def test_a_node_does_not_leave_with_a_guest_that_arrived_after_the_checks(tmp_path):
     async with cluster_with(tmp_path, 2, 3, nodes=1, trusted=False) as (world, _, hosts):
         first = await world.rebuild(hosts[0])
         await world.until(hosts[0], "pxe_ready")

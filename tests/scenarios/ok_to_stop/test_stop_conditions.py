@@ -104,7 +104,7 @@ async def test_a_parked_guest_has_one_home(tmp_path):
 
 
 async def test_a_restart_waits_for_the_backup_that_locks_a_guest(tmp_path):
-    """Then the guest moves to a member that its negative HA rule allows."""
+    """Then the guest moves to a node that its negative HA rule allows."""
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests += [
@@ -136,7 +136,7 @@ async def test_a_restart_waits_for_the_backup_that_locks_a_guest(tmp_path):
         assert await moved(world, over) == ["100", "100"]
 
 
-async def test_a_container_moves_only_to_a_member_with_its_devices(tmp_path):
+async def test_a_container_moves_only_to_a_node_with_its_devices(tmp_path):
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         raw = "/dev/ttyUSB0 dev/ttyUSB0 none bind,optional,create=file"
         with world.cluster.edit() as state:
@@ -152,7 +152,7 @@ async def test_a_container_moves_only_to_a_member_with_its_devices(tmp_path):
 
 
 async def test_ceph_cannot_do_without_two_of_three_nodes(tmp_path):
-    """Five members keep their quorum, and Ceph agrees to each one alone."""
+    """Five nodes keep their quorum, and Ceph agrees to each one alone."""
     async with cluster_with(tmp_path, 4, 5, nodes=3) as (world, machines, hosts):
         (world.cluster.pve / "ceph.conf").touch()
         with world.cluster.edit() as state:
@@ -177,7 +177,7 @@ async def test_an_empty_directory_is_no_ceph(tmp_path):
         assert world.rows("SELECT * FROM leftovers") == []
 
 
-async def test_a_new_host_waits_to_join_while_a_member_may_be_off(tmp_path):
+async def test_a_new_host_waits_to_join_while_a_node_may_be_off(tmp_path):
     async with open_world(tmp_path, nodes=3, trusted=True) as world:
         await world.start()
         machine = world.machine(4)

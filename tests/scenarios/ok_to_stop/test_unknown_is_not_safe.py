@@ -1,4 +1,4 @@
-"""Breaks each source of facts in turn. A member that could be rebuilt before is then blocked."""
+"""Breaks each source of facts in turn. A node that could be rebuilt before is then blocked."""
 
 from itertools import product
 from math import inf

@@ -19,7 +19,7 @@ def first_in_next_boot(machine):
 
 
 @pytest.mark.parametrize("boot", ["live system", "no driver", "installer_url"])
-async def test_a_member_keeps_its_data_disks(tmp_path, boot):
+async def test_a_node_keeps_its_data_disks(tmp_path, boot):
     async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
         if boot == "installer_url":
             world.use_installer_url()

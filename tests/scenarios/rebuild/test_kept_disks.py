@@ -114,7 +114,7 @@ async def test_host_install_prints_the_warning_before_it_starts(world):
     assert "--yes" in said.err
 
 
-async def test_a_member_that_would_not_boot_stays_in_its_cluster(tmp_path):
+async def test_a_node_that_would_not_boot_stays_in_its_cluster(tmp_path):
     async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
         await world.start()
         machine = world.node_machine(3, disks=drives(3))

@@ -8,7 +8,7 @@ from scenarios.join.joins import assert_nothing_lingers
 from support.daemon.world import Json, World, open_world
 
 
-async def test_a_machine_becomes_a_member(world: World) -> None:
+async def test_a_machine_becomes_a_node(world: World) -> None:
     """It passes all states in order, is erased once, and boots from its local disk from then on."""
     await world.start()
     machine = world.machine()
@@ -81,7 +81,7 @@ async def test_a_profile_is_applied_before_the_join(world: World) -> None:
 
 
 async def test_a_profile_can_be_applied_again(tmp_path: Path) -> None:
-    """To a running member, without a restart. This also repeats failed steps."""
+    """To a running node, without a restart. This also repeats failed steps."""
     async with open_world(tmp_path, trusted=True) as world:
         await world.start()
         machine = world.machine()
@@ -108,7 +108,7 @@ async def test_a_profile_can_be_applied_again(tmp_path: Path) -> None:
 
 
 async def test_five_rebuilds_join_one_at_a_time(world: World) -> None:
-    """Each join starts after an existing member has confirmed the previous one."""
+    """Each join starts after an existing node has confirmed the previous one."""
     await world.start()
     machines = [world.machine(number) for number in range(1, 6)]
     operations: list[Json] = []

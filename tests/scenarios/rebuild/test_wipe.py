@@ -139,7 +139,7 @@ async def test_another_machine_with_the_same_address_is_not_erased(world: World)
     assert (await world.operation(operation))["active"]
 
 
-async def test_a_cluster_member_is_erased_only_after_it_has_left(tmp_path: Path) -> None:
+async def test_a_cluster_node_is_erased_only_after_it_has_left(tmp_path: Path) -> None:
     """As the last step of its removal."""
     async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
         await world.start()

@@ -27,7 +27,7 @@ async def test_a_guest_stays_if_its_node_returns_just_before_the_move(tmp_path):
         assert (world.cluster.pve / "nodes/pve3/qemu-server/103.conf").exists()
 
 
-async def test_a_member_that_is_busy_or_in_maintenance_takes_no_guest(tmp_path):
+async def test_a_node_that_is_busy_or_in_maintenance_takes_no_guest(tmp_path):
     async with cluster_with(tmp_path, 3, 2, nodes=1) as (world, [dead, target], _):
         await run(world, "/api/hosts/2/maintenance")
         add_guests(world.cluster)
@@ -51,7 +51,7 @@ async def test_a_member_that_is_busy_or_in_maintenance_takes_no_guest(tmp_path):
         assert guest(world, 103).node == "pve3"
 
 
-async def test_a_move_counts_only_if_the_guest_is_complete_on_the_other_member(tmp_path):
+async def test_a_move_counts_only_if_the_guest_is_complete_on_the_other_node(tmp_path):
     async with replace_steps(tmp_path) as (world, _, _):
         await actions(world)
         root = world.nodes["pve2"].root

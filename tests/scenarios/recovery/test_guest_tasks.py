@@ -1,4 +1,4 @@
-"""What remains to be done for the guests of a dead member, before and after its replacement."""
+"""What remains to be done for the guests of a dead node, before and after its replacement."""
 
 from functools import partial
 

@@ -22,7 +22,7 @@ DISKS = {"scsi0": "local-lvm:vm-102-disk-0", "scsi1": "local-lvm:vm-102-disk-1"}
 
 @asynccontextmanager
 async def held_replacement(directory, *, nodes=2, **request):
-    """The last member has died, and its replacement is about to take its last look."""
+    """The last node has died, and its replacement is about to take its last look."""
     async with cluster_with(directory / "lab", nodes + 1, nodes=nodes) as (world, [machine], [host]):
         path = f"/api/hosts/{host['id']}"
         with world.cluster.edit() as state:

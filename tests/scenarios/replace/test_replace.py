@@ -1,4 +1,4 @@
-"""A dead member comes back as itself, and its old system stays out."""
+"""A dead node comes back as itself, and its old system stays out."""
 
 import json
 
@@ -32,7 +32,7 @@ def add_guests(world):
         state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
 
 
-async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):
+async def test_another_machine_takes_the_place_of_a_dead_node(tmp_path):
     async with handmade(tmp_path) as (world, old, host, files):
         path = f"/api/hosts/{host['id']}"
         config = world.lab.configuration
@@ -147,7 +147,7 @@ async def test_one_of_two_nodes_gets_a_new_disk_and_keeps_its_pool(tmp_path):
         assert data_disks.is_in_use(machine, "sda") is True
 
 
-async def test_a_member_that_was_offline_gets_the_new_key_in_a_repair(tmp_path):
+async def test_a_node_that_was_offline_gets_the_new_key_in_a_repair(tmp_path):
     async with open_world(tmp_path, nodes=4, trusted=True) as world:
         await world.start()
         machine = world.node_machine(5)

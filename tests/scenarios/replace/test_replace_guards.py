@@ -94,7 +94,7 @@ async def test_a_guest_that_has_a_disk_again_keeps_it(tmp_path, release):
         }
 
 
-async def test_a_member_with_an_unknown_host_key_gets_no_corosync_key(tmp_path, release):
+async def test_a_node_with_an_unknown_host_key_gets_no_corosync_key(tmp_path, release):
     async with held_replacement(tmp_path, nodes=4) as (world, machine, host, operation):
         await world.node_down("pve4")
         release()

@@ -15,7 +15,7 @@ PATH = "/api/recovery"
 
 @pytest.fixture
 async def protected(unconnected):
-    """Two connected members, a registered host, and copies."""
+    """Two connected nodes, a registered host, and copies."""
     world = unconnected
     await world.more_nodes(2)
     await connect(world)

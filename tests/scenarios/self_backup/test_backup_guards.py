@@ -64,7 +64,7 @@ async def obstacle(world):
     return now["check"]["evidence"]
 
 
-async def test_a_takeover_is_not_done_while_a_member_accepts_the_former_key(protected):
+async def test_a_takeover_is_not_done_while_a_node_accepts_the_former_key(protected):
     world, key = protected
     [former] = [line for line in world.cluster.authorized_keys() if "provd" in line]
     write_file(world.nodes["pve2"].root / "root/.ssh/authorized_keys2", f"{former}\n", 0o600)

@@ -38,7 +38,7 @@ DISKS = gpu_node("02:00:00:00:02:03", "127.0.0.1").disks
 
 
 class Scenario:
-    """A running member with guests. `prepare` makes its kind of operation possible, `start` starts one."""
+    """A running node with guests. `prepare` makes its kind of operation possible, `start` starts one."""
 
     is_dead = False
     others = 2
@@ -338,7 +338,7 @@ class Repair(Rebuild):
 
 
 class Guests(Scenario):
-    """The disk of a guest has died while the member was offline. It has a backup."""
+    """The disk of a guest has died while the node was offline. It has a backup."""
 
     async def set_up(self):
         await super().set_up()
@@ -375,7 +375,7 @@ class Guests(Scenario):
 
 
 class Failback(Scenario):
-    """A guest runs on another member without its stick."""
+    """A guest runs on another node without its stick."""
 
     async def prepare(self):
         with self.world.cluster.edit() as state:

@@ -1,4 +1,4 @@
-"""Clusters in which provd knows every member, and what the tests of restarts share."""
+"""Clusters in which provd knows every node, and what the tests of restarts share."""
 
 from contextlib import asynccontextmanager
 
@@ -10,7 +10,7 @@ SHUT_DOWN = {"restart_guests": True, "shut_down_guests": True}
 
 @asynccontextmanager
 async def cluster_of(directory, *numbers):
-    """Of release 9.2. Its first member only tells provd about the others."""
+    """Of release 9.2. Its first node only tells provd about the others."""
     async with cluster_with(directory, *numbers, nodes=1) as (world, machines, hosts):
         await drop_first_node(world)
         world.begun = len(world.cluster.history())

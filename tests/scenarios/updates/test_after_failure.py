@@ -46,7 +46,7 @@ def hooked(monkeypatch, directory):
     return directory
 
 
-async def test_a_repair_arms_ha_only_after_the_restart_of_the_other_member(tmp_path, monkeypatch):
+async def test_a_repair_arms_ha_only_after_the_restart_of_the_other_node(tmp_path, monkeypatch):
     faults = hooked(monkeypatch, tmp_path / "faults")
     async with cluster_of(tmp_path / "lab", 2, 3) as (world, _, [two, three]):
         with world.cluster.edit() as state:
@@ -87,7 +87,7 @@ async def test_a_guest_that_the_owner_has_shut_down_since_stays_off(tmp_path, mo
         assert [resource.state for resource in world.cluster.read().ha_resources] == ["stopped", "started"]
 
 
-async def test_a_member_that_cannot_run_its_services_stays_in_maintenance(tmp_path, monkeypatch):
+async def test_a_node_that_cannot_run_its_services_stays_in_maintenance(tmp_path, monkeypatch):
     (hooked(monkeypatch, tmp_path / "faults") / "unfit").touch()
     async with cluster_with(tmp_path / "lab", 3, nodes=2) as (world, _, [host]):
         with world.cluster.edit() as state:

@@ -1,4 +1,4 @@
-"""Updates and restarts with guests that cannot move, and in clusters of one and two members."""
+"""Updates and restarts with guests that cannot move, and in clusters of one and two nodes."""
 
 import json
 
@@ -61,7 +61,7 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
         assert not list(machine.root.glob("etc/systemd/system/pve-guests.service.d/*"))
 
 
-async def test_a_guest_that_does_not_shut_down_keeps_its_member_on(tmp_path):
+async def test_a_guest_that_does_not_shut_down_keeps_its_node_on(tmp_path):
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests += [with_gpu(100, "pve3"), with_gpu(101, "pve3", shuts_down=False)]
@@ -95,7 +95,7 @@ async def test_a_guest_that_does_not_start_is_no_success(tmp_path):
         assert world.rows("SELECT * FROM leftovers") == []
 
 
-async def test_two_members_are_updated_while_no_watchdog_is_active(tmp_path):
+async def test_two_nodes_are_updated_while_no_watchdog_is_active(tmp_path):
     async with cluster_of(tmp_path, 2, 3) as (world, machines, hosts):
         with world.cluster.edit() as state:
             state.guests += [
@@ -132,7 +132,7 @@ async def test_two_members_are_updated_while_no_watchdog_is_active(tmp_path):
         assert world.rows("SELECT * FROM leftovers") == []
 
 
-async def test_two_members_that_cannot_disarm_ha_are_updated_once_it_has_no_services(tmp_path):
+async def test_two_nodes_that_cannot_disarm_ha_are_updated_once_it_has_no_services(tmp_path):
     async with cluster_of(tmp_path, 2, 3) as (world, machines, hosts):
         with world.cluster.edit() as state:
             state.profile = "pve91"
@@ -173,7 +173,7 @@ async def test_ha_that_the_owner_has_disarmed_stays_so(tmp_path):
         assert Event.HA_ARMED not in await world.events(over)
 
 
-async def test_the_only_member_is_updated_and_restarted(tmp_path):
+async def test_the_only_node_is_updated_and_restarted(tmp_path):
     async with cluster_of(tmp_path, 2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve2", type="lxc")]
@@ -197,7 +197,7 @@ async def test_the_only_member_is_updated_and_restarted(tmp_path):
         assert running(world) == {100, 101}
 
 
-async def test_a_cluster_is_restarted_one_member_at_a_time(tmp_path):
+async def test_a_cluster_is_restarted_one_node_at_a_time(tmp_path):
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, machines, _):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve3")]

@@ -1,4 +1,4 @@
-"""The update of the member that provd runs on: directly, in a container, or in a virtual machine."""
+"""The update of the node that provd runs on: directly, in a container, or in a virtual machine."""
 
 import shutil
 from functools import partial
@@ -61,7 +61,7 @@ async def finish(world, operation, *, needs_operator):
 
 
 @pytest.mark.parametrize("where", ["member", "qemu", "lxc"])
-async def test_the_member_comes_back_with_its_guests_while_provd_is_off(tmp_path, monkeypatch, where):
+async def test_the_node_comes_back_with_its_guests_while_provd_is_off(tmp_path, monkeypatch, where):
     own = tmp_path / "own"
     place_provd(own, monkeypatch, NODE_MAC if where == "member" else GUEST_MAC, container=where == "lxc")
     async with cluster_with(tmp_path / "lab", 3, nodes=2) as (world, [machine], [host]):

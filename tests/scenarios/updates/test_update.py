@@ -28,7 +28,7 @@ async def operation_of(world, host):
 
 
 @pytest.mark.real
-async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
+async def test_a_cluster_is_updated_one_node_at_a_time(tmp_path):
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], hosts):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=vmid, node="pve2") for vmid in (100, 101)]
@@ -97,7 +97,7 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
 
 
 @pytest.mark.simulated
-async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path):
+async def test_a_node_that_does_not_come_back_pauses_the_rest(tmp_path):
     """Before that, a restart that would cost the quorum is refused."""
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], [host, _]):
         world.time_limit = 3600
@@ -138,7 +138,7 @@ async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path):
         assert never_below_quorum(world)
 
 
-async def test_a_member_in_maintenance_takes_no_guests_and_counts_as_off(tmp_path):
+async def test_a_node_in_maintenance_takes_no_guests_and_counts_as_off(tmp_path):
     """Without an HA service, the cluster itself does not know about the maintenance."""
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], hosts):
         with world.cluster.edit() as state:

@@ -1,4 +1,4 @@
-"""An update that breaks something stops there, and a bad kernel strands no member."""
+"""An update that breaks something stops there, and a bad kernel strands no node."""
 
 import re
 from functools import partial
@@ -29,7 +29,7 @@ echo "san zfs $state 100 10 90 10%"
 
 
 async def failed_update(world):
-    """The first member of a rolling update, which has paused."""
+    """The first node of a rolling update, which has paused."""
     first, second = (await until(world, "paused"))["hosts"]
     assert first["state"] == "failed"
     assert second["state"] == "waiting"
@@ -92,7 +92,7 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
 
 
 @pytest.mark.simulated
-async def test_a_member_that_hangs_is_reset_into_the_old_kernel(tmp_path):
+async def test_a_node_that_hangs_is_reset_into_the_old_kernel(tmp_path):
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         world.time_limit = 3600
 
@@ -133,7 +133,7 @@ async def test_a_storage_that_apt_has_broken_pauses_the_rest(tmp_path):
         assert not calls(three, "--force-confold")
 
 
-async def test_all_members_download_at_once_and_a_failure_moves_no_guest(tmp_path):
+async def test_all_nodes_download_at_once_and_a_failure_moves_no_guest(tmp_path):
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], _):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve2"))

@@ -361,7 +361,7 @@ class World:
 
     @property
     def password(self) -> str:
-        """Of root on the cluster's first member."""
+        """Of root on the cluster's first node."""
         return CLUSTER_PASSWORD
 
     # --- the machines ---
@@ -426,7 +426,7 @@ class World:
         return str(document["server"]["public_url"])
 
     def node_machine(self, number: int, hostname: str | None = None, **more: Any) -> Machine:
-        """A machine that is off, and a cluster member from the start. Its default name is `pve<number>`.
+        """A machine that is off, and a cluster node from the start. Its default name is `pve<number>`.
 
         It is not registered: see `register_node`.
         """

@@ -81,7 +81,7 @@ def join_info(request: Request) -> Any:
 
 
 async def add(request: Request) -> Any:
-    """The response makes a machine a member, so this needs root's ticket."""
+    """The response makes a machine a node, so this needs root's ticket."""
     values = request.checked({}, {"apiversion": integer, "new_node_ip": ip, **SHARED})
     name = request.arguments["node"]
     try:
@@ -132,7 +132,7 @@ async def delete(request: Request) -> None:
 
 
 def create(request: Request) -> str:
-    """Create a cluster with one member. Only supported after `Cluster.create(name=None)`."""
+    """Create a cluster with one node. Only supported after `Cluster.create(name=None)`."""
     values = request.checked(
         {"clustername": text}, {name: SHARED[name] for name in ("nodeid", "votes", *LINKS)}
     )

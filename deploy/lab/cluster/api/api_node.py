@@ -103,7 +103,7 @@ def volume(request: Request) -> Any:
 
 
 def default_mac(nodeid: int) -> str:
-    """The only card of a member without a simulated machine."""
+    """The only card of a node without a simulated machine."""
     return f"02:00:00:00:ee:{nodeid:02x}"
 
 

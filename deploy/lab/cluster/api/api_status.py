@@ -1,4 +1,4 @@
-"""Read-only data: members, machines, guests, high availability, certificates, tasks."""
+"""Read-only data: nodes, machines, guests, high availability, certificates, tasks."""
 
 import re
 from contextlib import suppress

@@ -52,7 +52,7 @@ async def serve_api(
     """Serve the API of `node` until cancelled. Reports its address and port.
 
     `node` is a member of `cluster`. With `root` it is the machine in that directory, which can join later.
-    Members use the cluster's `api_port`. Every `poll_seconds`, checks whether another process has
+    Nodes use the cluster's `api_port`. Every `poll_seconds`, checks whether another process has
     stopped or started the API.
     """
     async with trio.open_nursery() as nursery:
@@ -133,7 +133,7 @@ class Server:
         state = self._cluster.read()
         if self.is_node():
             return view_of_node(self._cluster, state, self._node, self._root)
-        assert self._root is not None  # otherwise it is a member
+        assert self._root is not None  # otherwise it is a node
         machine = Machine(self._root)
         own = machine.read()
         if not own.pve_cluster or own.corosync:

@@ -235,7 +235,7 @@ def updatecerts(machine: Machine, cluster: Cluster, call: Call) -> int:
         certificates.issue_leaf(machine.pve, me.hostname, me.ip)
     say("merge authorized SSH keys")
     authorized_keys.create_root_key(machine)
-    with cluster.edit() as state:  # the files may belong to all members
+    with cluster.edit() as state:  # the files may belong to all nodes
         authorized_keys.take_over_keys(machine)
         authorized_keys.merge_keys(machine)
         host_key = machine.path("/etc/ssh/ssh_host_rsa_key.pub")

@@ -1,4 +1,4 @@
-"""A QDevice with one vote, and corosync-qdevice on the members (corosync-qdevice 3.0)."""
+"""A QDevice with one vote, and corosync-qdevice on the nodes (corosync-qdevice 3.0)."""
 
 import sys
 from pathlib import Path

@@ -1,7 +1,7 @@
-"""The history of a cluster: one line of JSON per change of members or votes.
+"""The history of a cluster: one line of JSON per change of nodes or votes.
 
 It is written under the cluster's lock, so it is complete. Tests use it to check that quorum was never lost,
-and that members changed one at a time.
+and that nodes changed one at a time.
 """
 
 import json

@@ -73,7 +73,7 @@ def add_node(state: ClusterState, request: AddRequest) -> bool:
     newcomer = ClusterNode(nodeid=nodeid, votes=votes, links=links, qdevice=not state.qdevice)
     for job in state.replication:
         job.complete = job.complete and job.target != request.name
-    if old:  # the other members know the name, but the machine is new
+    if old:  # the other nodes know the name, but the machine is new
         newcomer.seen = old.seen
     state.nodes[request.name] = newcomer
     _reconfigured(state)
@@ -118,7 +118,7 @@ def find_node(state: ClusterState, here: str, wanted: str) -> str:
 
 
 def delete_node(state: ClusterState, name: str) -> ClusterNode:
-    """Remove the member. Its directory, keys and guests stay, like in the original."""
+    """Remove the node. Its directory, keys and guests stay, like in the original."""
     removed = state.nodes.pop(name)
     _reconfigured(state)
     return removed

@@ -1,6 +1,6 @@
 """How Proxmox VE takes over root's authorized_keys, including the ways in which keys leak.
 
-/root/.ssh/authorized_keys becomes a link to /etc/pve/priv/authorized_keys, which all members share. Keys in a
+/root/.ssh/authorized_keys becomes a link to /etc/pve/priv/authorized_keys, which all nodes share. Keys in a
 regular file or its `.org` backup at the wrong moment become valid on every node (pve-cluster,
 PVE::Cluster::Setup, 8.x and 9.x).
 """

@@ -51,7 +51,7 @@ def create_authority(pve: Path, title: str = "PVE Cluster Manager CA") -> None:
 
 def issue_leaf(pve: Path, node: str, ip: str, *, days: float = 730) -> None:
     """Create a certificate for `node`, signed by the CA in `pve`. An existing key is reused, like in
-    Proxmox for a forced renewal or a rejoin (pve-cluster, gen_pve_ssl_cert)."""
+    Proxmox for a forced rollout or a rejoin (pve-cluster, gen_pve_ssl_cert)."""
     _write_leaf(pve, pve / "nodes" / node, "pve-ssl", node, ip, days)
 
 

@@ -1,9 +1,9 @@
 """A machine with Proxmox VE: its root directory, its services, and its /etc/pve.
 
 ROOT replaces `/`. ROOT/etc/pve replaces the mount: a normal directory on a standalone machine, empty while
-pmxcfs is stopped, and links into the cluster's directory on a member. The mode of the link /etc/pve/local has
+pmxcfs is stopped, and links into the cluster's directory on a node. The mode of the link /etc/pve/local has
 the write bit, so Proxmox's own test for quorum works (lstat, bit 0200); without quorum the link is missing.
-Unlike with pmxcfs, members without quorum can write the other files, so callers have to check the quorum.
+Unlike with pmxcfs, nodes without quorum can write the other files, so callers have to check the quorum.
 """
 
 import os
@@ -87,7 +87,7 @@ class Machine:
 
     @property
     def database(self) -> Path:
-        """Has /etc/pve while pmxcfs is stopped, and a running member's own copy of corosync.conf."""
+        """Has /etc/pve while pmxcfs is stopped, and a running node's own copy of corosync.conf."""
         return self.root / "var" / "lib" / "pve-cluster" / "config.db"
 
     def path(self, absolute: str) -> Path:
@@ -113,7 +113,7 @@ class Machine:
     def unmount(self) -> None:
         """Stop pmxcfs: /etc/pve is empty, and the keys in it no longer work.
 
-        A member keeps a copy of what it saw, so its caller holds the cluster's lock.
+        A node keeps a copy of what it saw, so its caller holds the cluster's lock.
         """
         if self.sees_cluster:
             shared = Path(self.read().cluster_dir) / "pve"
@@ -121,7 +121,7 @@ class Machine:
             corosync_conf = own_copy.read_bytes() if own_copy.exists() else None
             shutil.rmtree(self.database, ignore_errors=True)
             shutil.copytree(shared, self.database, symlinks=True, ignore=shutil.ignore_patterns(".*"))
-            if corosync_conf is not None:  # this member may have missed a change
+            if corosync_conf is not None:  # this node may have missed a change
                 replace_file(own_copy, corosync_conf)
             self._clear()
         else:
@@ -150,7 +150,7 @@ class Machine:
                 local.symlink_to(Path("nodes") / state.hostname)
 
     def mount_cluster(self, shared: Path) -> None:
-        """Use the /etc/pve of all quorate members."""
+        """Use the /etc/pve of all quorate nodes."""
         with self.edit() as state:
             self._clear()
             for name in SHARED:
@@ -161,7 +161,7 @@ class Machine:
             state.joined = state.pve_cluster = True
 
     def replicate(self, corosync_conf: bytes) -> None:
-        """Copy the cluster's corosync.conf, like pmxcfs on every online member."""
+        """Copy the cluster's corosync.conf, like pmxcfs on every online node."""
         var = self.path("/var")
         if var.is_symlink() and not var.exists():
             return  # the disk of a virtual machine is only accessible inside of it
@@ -198,7 +198,7 @@ def install_pve_tools(
 ) -> None:
     """Turn `root` into a machine: state file, /etc/pve, and programs in ROOT/usr/local/bin.
 
-    `joined` is for existing members. `programs` is the address of the machine's program server, by default
+    `joined` is for existing nodes. `programs` is the address of the machine's program server, by default
     that of this process.
 
     Calling it again is a new installation: /etc/pve, /etc/corosync and the files of Proxmox in /root/.ssh are

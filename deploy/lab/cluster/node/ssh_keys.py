@@ -1,4 +1,4 @@
-"""SSH keys of existing members, created in this process, because tests need many.
+"""SSH keys of existing nodes, created in this process, because tests need many.
 
 RSA keys have the minimum length that OpenSSH accepts. Slow to import, like `certificates`.
 """

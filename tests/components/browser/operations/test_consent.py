@@ -1,4 +1,4 @@
-"""The consent to untested parts of a rebuild and of a renewal."""
+"""The consent to untested parts of a rebuild and of a rollout."""
 
 from playwright.sync_api import expect
 
@@ -55,7 +55,7 @@ def test_replication_blocks_until_the_operator_accepts_it(tmp_path, visit):
 
 
 def test_a_whole_cluster_is_confirmed_with_its_name(tmp_path, visit):
-    """In a renewal, and when all its members are selected for a rebuild."""
+    """In a rollout, and when all its nodes are selected for a rebuild."""
     with open_homelab(tmp_path / "lab", nodes=1, trusted=True) as lab:
         lab.start()
         for number in (2, 3, 4):

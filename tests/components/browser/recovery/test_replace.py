@@ -1,4 +1,4 @@
-"""Replacing a dead member from its page."""
+"""Replacing a dead node from its page."""
 
 import time
 

@@ -391,8 +391,8 @@ def test_warns_about_clock_differences(seconds: float, result: Result) -> None:
     assert addresses.check_clock_difference(seconds, "10.0.0.5").result is result
 
 
-async def test_compares_time_and_certificate_with_a_member(tmp_path: Path) -> None:
-    """A valid fingerprint and a wrong clock; a wrong fingerprint; an unreachable member."""
+async def test_compares_time_and_certificate_with_a_node(tmp_path: Path) -> None:
+    """A valid fingerprint and a wrong clock; a wrong fingerprint; an unreachable node."""
     from deploy.lab.cluster.node import certificates, served_certificate
 
     certificates.create_authority(tmp_path)

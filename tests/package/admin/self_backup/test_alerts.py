@@ -31,7 +31,7 @@ from provd.store.database import now, open_store
         (3, {}, True, {"recovery:outdated": Event.ALERT_BEGAN}),
     ],
 )
-def test_one_cause_is_one_concern(tmp_path, days, place, is_outdated, expected):
+def test_one_cause_is_one_alert(tmp_path, days, place, is_outdated, expected):
     parts = recovery_with(tmp_path, days, place, is_outdated)
     assert {alert.id: alert.event for alert in backup_alerts(parts) if isinstance(alert, Alert)} == expected
 
@@ -62,7 +62,7 @@ def recovery_with(tmp_path, days, place, is_outdated=False):
 
 
 @pytest.mark.parametrize(("failing", "is_shown"), [("pve1", True), ("/nas", False)])
-def test_only_a_concern_that_names_the_directory_covers_its_duty(tmp_path, failing, is_shown):
+def test_only_an_alert_that_names_the_directory_covers_its_job(tmp_path, failing, is_shown):
     for days in (1, 3):
         others = list(backup_alerts(recovery_with(tmp_path, days, {"name": failing, "problem": "hangs"})))
         assert failing in others[0].message

@@ -94,7 +94,7 @@ async def test_a_running_operation_pauses_before_an_irreversible_step(parts):
     ],
 )
 async def test_who_decides_that_provd_is_locked_out(autojump_clock, monkeypatch, nodes, is_locked_out):
-    """provd is installing the fourth member."""
+    """provd is installing the fourth node."""
 
     async def ask(_, node, *credentials):
         if node.answer == "hangs":
@@ -136,7 +136,7 @@ async def test_a_copy_that_hangs_only_delays_its_step(autojump_clock, kind, seco
     assert context.report.call_args.args[0] == "operation.not_copied"
 
 
-async def test_the_first_look_finds_newer_copies_although_a_member_hangs(parts, monkeypatch):
+async def test_the_first_look_finds_newer_copies_although_a_node_hangs(parts, monkeypatch):
     copies = parts.admin.self_backup.copies
     newer = {file_name(now(), copies.owner): 1}
     monkeypatch.setattr(BackupWriter, "key", "a key")

@@ -69,7 +69,7 @@ async def test_a_superseded_provd_only_names_what_is_left(parts, monkeypatch):
     assert "undoes nothing" in parts.sequencer.cancel_effects(operation)[0]
 
 
-async def test_a_replica_does_not_set_up_a_member_again(parts, admin, monkeypatch):
+async def test_a_replica_does_not_set_up_a_node_again(parts, admin, monkeypatch):
     monkeypatch.setattr(Sequencer, "run", run := AsyncMock(side_effect=Superseded("it ran")))
     await host_in(parts, State.FIRST_BOOT)
     [operation] = parts.store.read(operations.active)
@@ -118,7 +118,7 @@ async def test_a_superseded_provd_does_not_repeat_an_order_to_erase(monkeypatch)
         assert await reports.report(Mock(operation=Mock(paused="")), "disks", b"", "192.0.2.9") == answer
 
 
-async def test_a_machine_that_is_another_member_now_is_not_erased(parts, admin, monkeypatch):
+async def test_a_machine_that_is_another_node_now_is_not_erased(parts, admin, monkeypatch):
     operation = await recorded(parts, Kind.REBUILD, Stage.LEFT)
     admin.cluster.return_value = UNLISTED
     node = Mock(former=True, is_called=lambda name: name == "pve3", __str__=lambda _: "pve3")

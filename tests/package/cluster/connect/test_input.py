@@ -1,4 +1,4 @@
-"""What an operator enters to connect a cluster, and how provd finds a member's management card."""
+"""What an operator enters to connect a cluster, and how provd finds a node's management card."""
 
 import pytest
 

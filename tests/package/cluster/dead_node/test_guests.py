@@ -1,4 +1,4 @@
-"""The fate of each guest, read by real shells from members with stand-ins for their programs."""
+"""The fate of each guest, read by real shells from nodes with stand-ins for their programs."""
 
 from datetime import timedelta
 
@@ -339,7 +339,7 @@ async def test_the_plan_says_if_next_id_refuses_a_restore(lab, option, refused):
     assert ("next-id" in found.message) == refused
 
 
-async def test_backups_on_a_data_disk_of_the_dead_member_may_exist(lab):
+async def test_backups_on_a_data_disk_of_the_dead_node_may_exist(lab):
     lab.storages["dump"] = {"type": "dir", "path": "/mnt/data/dump", "content": "backup"}
     lab.storages["local"] = {"type": "dir", "path": "/var/lib/vz", "content": "backup"}
     found = await lab.recovery(VM)

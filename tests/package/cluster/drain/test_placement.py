@@ -1,4 +1,4 @@
-"""Which member takes which guest of pve3."""
+"""Which node takes which guest of pve3."""
 
 import pytest
 from attrs import evolve
@@ -77,7 +77,7 @@ def test_guests_share_the_free_memory(sizes, expected):
     assert targets(found) == dict(enumerate(expected))
 
 
-def test_a_member_that_is_unknown_or_has_refused_takes_nothing():
+def test_a_node_that_is_unknown_or_has_refused_takes_nothing():
     found = cluster(guest(), pve1=NoAnswer("no route"))
     [placement] = plan(found, NODES, refusals={(100, "pve2"): "it does not start"})
     assert placement.way == MigrationMode.STAYS
@@ -95,7 +95,7 @@ def test_a_member_that_is_unknown_or_has_refused_takes_nothing():
         (Affinity(together={2}), "pve2"),
     ],
 )
-def test_every_member_that_ha_may_choose_must_suit(affinity, target):
+def test_every_node_that_ha_may_choose_must_suit(affinity, target):
     services = {100: affinity, 1: Affinity(node="pve1"), 2: Affinity(node="pve2")}
     assert targets(cluster(guest(bridges={"vmbr1"}), services=services), by_ha={100}) == {100: target}
 

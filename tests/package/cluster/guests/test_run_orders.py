@@ -1,4 +1,4 @@
-"""Which guest of a dead member waits for which, on a clock that jumps."""
+"""Which guest of a dead node waits for which, on a clock that jumps."""
 
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
@@ -83,7 +83,7 @@ def run(monkeypatch):
     return run
 
 
-async def test_each_member_restores_one_guest_at_a_time_and_starts_others_meanwhile(run, autojump_clock):
+async def test_each_node_restores_one_guest_at_a_time_and_starts_others_meanwhile(run, autojump_clock):
     orders = order(1, "a", "usb"), order(2, "a", "usb"), order(3, "b", "usb"), order(4, "a")
     assert await run(*orders) == ({1: RESTORE, 2: 2 * RESTORE, 3: RESTORE, 4: 0}, [])
 

@@ -1,4 +1,4 @@
-"""How a host joins: with running members, a host with its own SSH server, and the membership lock."""
+"""How a host joins: with running nodes, a host with its own SSH server, and the membership lock."""
 
 import getpass
 import math
@@ -82,7 +82,7 @@ class Scene:
 
 @pytest.fixture(params=[(3, True)], ids=["three by key"])
 async def scene(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[Scene]:
-    """Parameters: the number of members, and whether provd has an SSH key to them or the password."""
+    """Parameters: the number of nodes, and whether provd has an SSH key to them or the password."""
     size, has_key = request.param
     async with open_admin(tmp_path, size) as lab, trio.open_nursery() as nursery:
         root = tmp_path / "pve50"
@@ -249,7 +249,7 @@ def move_corosync(scene, link="127.78.0.{}", addresses=("127.78.0.50",)):
 
 
 @alone
-async def test_joins_a_corosync_network_with_names_that_only_members_know(scene):
+async def test_joins_a_corosync_network_with_names_that_only_nodes_know(scene):
     (scene.lab.cluster.machine_root("pve1") / "etc/hosts").write_text("127.78.0.1 ring-1\n")
     move_corosync(scene, "ring-{}")
     await scene.join()
@@ -290,7 +290,7 @@ async def test_a_bare_addnode_lets_the_watchdog_expire(scene):
 
 @alone
 @pytest.mark.parametrize(("has_ha", "votes"), [(True, 1), (False, 1), (False, 2)])
-async def test_the_only_member_survives_a_hanging_join_without_provd(scene, monkeypatch, has_ha, votes):
+async def test_the_only_node_survives_a_hanging_join_without_provd(scene, monkeypatch, has_ha, votes):
     monkeypatch.setattr(type(scene.context), "membership", ClusterEntry(votes=votes))
     if has_ha:
         use_ha(scene)
@@ -343,7 +343,7 @@ async def test_a_host_with_a_majority_says_that_it_has_not_connected(scene, monk
 
 @pytest.mark.usefixtures("no_shell")
 @pytest.mark.parametrize("scene", [(1, False)], indirect=True)
-async def test_is_not_added_if_the_only_member_cannot_be_guarded(scene):
+async def test_is_not_added_if_the_only_node_cannot_be_guarded(scene):
     use_ha(scene)
     await scene.join_until(Event.JOIN_REFUSED)
     assert "HA would reset pve1" in scene.lab.told()[-1]
@@ -394,13 +394,13 @@ async def test_the_former_certificate_means_not_yet(autojump_clock: MockClock) -
 
 
 async def test_another_certificate_for_good_is_a_failure(autojump_clock: MockClock) -> None:
-    """Whoever answers at the host's address is not the member that the cluster knows."""
+    """Whoever answers at the host's address is not the node that the cluster knows."""
     node = ClusterNode(FORMER, 10**6)
     with pytest.raises(JoinFailed, match="AB was expected, it presents CD"):
         await wait_for_certificate("pve5", node.compare, node.report)
 
 
-async def test_a_member_that_does_not_answer_is_reported(autojump_clock: MockClock) -> None:
+async def test_a_node_that_does_not_answer_is_reported(autojump_clock: MockClock) -> None:
     """The cluster's firewall may not let provd in: the join counts."""
     node = ClusterNode(SILENT, 10**6)
     await wait_for_certificate("pve5", node.compare, node.report)

@@ -54,7 +54,7 @@ async def test_a_refused_plan_is_not_installed(context):
     assert installed(context.machine.root) == IMAGE
 
 
-async def test_members_that_do_not_answer_are_named(context):
+async def test_nodes_that_do_not_answer_are_named(context):
     context.services.admin.cluster.return_value = cluster(4, 4)
     context.services.admin.versions.side_effect = [IMAGE, SILENT, SILENT, SILENT]
     assert (await MATCH.do(context)).endswith("but was not compared with pve3, pve4")

@@ -1,4 +1,4 @@
-"""The rules for a host that joins: when it has to wait, and when it counts as a member."""
+"""The rules for a host that joins: when it has to wait, and when it counts as a node."""
 
 import re
 from ipaddress import ip_address, ip_interface
@@ -70,7 +70,7 @@ def test_joins_if_the_others_keep_their_quorum(lab: Cluster, away: str) -> None:
         (cluster("a b", qdevice=1), "B"),
     ],
 )
-def test_waits_for_members_that_other_operations_take_away(lab: Cluster, away: str) -> None:
+def test_waits_for_nodes_that_other_operations_take_away(lab: Cluster, away: str) -> None:
     """The reason has their names."""
     sentence = obstacle(lab, "new", away.split(), votes=1)
     assert sentence is not None
@@ -122,7 +122,7 @@ def test_an_entry_that_stays_counts_with_the_votes_that_it_has():
     assert obstacle(lab, "new", (), votes=votes) is None
 
 
-# --- whether it is a member -----------------------------------------------------------------------
+# --- whether it is a node -----------------------------------------------------------------------
 
 ADDRESS = ip_address("192.0.2.3")
 GOOD = cluster("a b new")
@@ -137,13 +137,13 @@ GOOD = cluster("a b new")
         (cluster("a new b"), "lists new under 192.0.2.2, expected was 192.0.2.3"),
     ],
 )
-def test_reports_why_a_host_is_not_a_member(lab: Cluster, words: str) -> None:
+def test_reports_why_a_host_is_not_a_node(lab: Cluster, words: str) -> None:
     """It is missing, offline, or has another address."""
     assert words in (membership_problem(lab, "new", ADDRESS) or "")
 
 
 @pytest.mark.parametrize("hostname", ["new", "NEW"])
-def test_accepts_a_member(hostname: str) -> None:
+def test_accepts_a_node(hostname: str) -> None:
     """It is online, in a quorate cluster, and has its own address."""
     assert membership_problem(GOOD, hostname, ADDRESS) is None
 
@@ -238,7 +238,7 @@ def test_each_link_needs_an_address() -> None:
     ],
 )
 def test_names_the_commands_that_remove_the_rest(lab: Cluster, address: str, words: str) -> None:
-    """`pvecm expected` only if no other member is offline, because the cluster could split."""
+    """`pvecm expected` only if no other node is offline, because the cluster could split."""
     sentence = failed_join_advice(lab, "new", ip_address(address))
     assert words in sentence
     assert bool(sentence) is bool(words)

@@ -1,4 +1,4 @@
-"""How a member leaves the cluster, with running members, real SSH and HTTPS, and the membership lock."""
+"""How a node leaves the cluster, with running nodes, real SSH and HTTPS, and the membership lock."""
 
 from collections.abc import AsyncIterator
 from datetime import UTC, datetime
@@ -100,7 +100,7 @@ async def world(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator
 
 
 @pytest.mark.parametrize("world", [2, 3], indirect=True, ids=["two", "three"])
-async def test_a_running_member_leaves_and_powers_off(world: World) -> None:
+async def test_a_running_node_leaves_and_powers_off(world: World) -> None:
     """Its corosync stops first. Only a cluster of two loses its quorum, until the expected votes are
     lowered."""
     two = len(world.nodes()) == 2
@@ -124,7 +124,7 @@ async def test_a_running_member_leaves_and_powers_off(world: World) -> None:
 
 
 @pytest.mark.parametrize("world", [2], indirect=True)
-async def test_the_last_member_regains_quorum_without_provd(world):
+async def test_the_last_node_regains_quorum_without_provd(world):
     """HA would reset it if provd died after it had stopped corosync on the other one."""
     with world.lab.cluster.edit() as state:
         state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
@@ -165,10 +165,10 @@ async def test_changes_nothing_without_the_lock(world: World) -> None:
 
 
 @pytest.mark.parametrize("way_out", [ClusterLeave.take_offline, ClusterLeave.leave_for_good])
-async def test_does_not_remove_a_member_needed_for_quorum(
+async def test_does_not_remove_a_node_needed_for_quorum(
     world: World, monkeypatch: pytest.MonkeyPatch, way_out
 ) -> None:
-    """If another member went offline in the meantime. The activity log names it."""
+    """If another node went offline in the meantime. The activity log names it."""
     time_out_after(world, monkeypatch, "bring pve3 back")
     node = await world.leaver("pve2")
     await world.lab.off("pve3")
@@ -182,7 +182,7 @@ async def test_does_not_remove_a_member_needed_for_quorum(
     assert "the cluster services of pve2 are running again" in world.lab.told()
 
 
-async def test_a_disarmed_member_does_not_come_back(world: World) -> None:
+async def test_a_disarmed_node_does_not_come_back(world: World) -> None:
     """Its old system boots, but corosync has no key."""
     assert (await world.lab.nodes.ssh("pve2", leave_commands.disarm_command())).status == 0
     await world.lab.off("pve2")
@@ -212,7 +212,7 @@ async def test_waits_for_started_ha_services_only(world: World) -> None:
     assert world.lab.told()[-1].endswith(": vm:101 (stopped), vm:102 (disabled)")
 
 
-async def test_does_not_remove_a_member_that_cannot_be_disarmed(world: World) -> None:
+async def test_does_not_remove_a_node_that_cannot_be_disarmed(world: World) -> None:
     """It would come back. The operator is asked to switch it off."""
     (world.root("pve2") / "etc/corosync/authkey.disarmed-by-provd/x").mkdir(parents=True)
     node = await world.leaver("pve2")
@@ -230,7 +230,7 @@ async def test_does_not_remove_a_member_that_cannot_be_disarmed(world: World) ->
 
 
 @needs("sshd")
-async def test_a_removed_member_that_does_not_power_off(world: World) -> None:
+async def test_a_removed_node_that_does_not_power_off(world: World) -> None:
     """The operator is asked to switch it off. It is not removed again."""
     shell = world.root("pve2") / "usr/local/sbin/sh"
     head = '#!/bin/sh\ncase "$*" in *" poweroff"*) ;; *) exec /bin/sh "$@";; esac\n'
@@ -244,7 +244,7 @@ async def test_a_removed_member_that_does_not_power_off(world: World) -> None:
     assert left == "pve2 has left the cluster"
 
 
-async def test_removes_a_member_that_is_off(world: World) -> None:
+async def test_removes_a_node_that_is_off(world: World) -> None:
     """And cleans up. Repeating this is a no-op."""
     node = await world.leaver("pve2")
     await world.lab.off("pve2")
@@ -261,7 +261,7 @@ async def test_removes_a_member_that_is_off(world: World) -> None:
 
 @pytest.mark.parametrize("world", [2], indirect=True, ids=["two"])
 async def test_lowers_the_expected_votes_in_a_cluster_of_two(world: World) -> None:
-    """Without quorum the remaining member could not remove the other one."""
+    """Without quorum the remaining node could not remove the other one."""
     node = await world.leaver("pve2")
     await world.lab.off("pve2")
     await world.cluster_leave.leave_when_offline(node)
@@ -270,7 +270,7 @@ async def test_lowers_the_expected_votes_in_a_cluster_of_two(world: World) -> No
     assert any("pvecm expected 1" in line for line in world.lab.told())
 
 
-async def test_keeps_the_expected_votes_while_another_member_is_offline(
+async def test_keeps_the_expected_votes_while_another_node_is_offline(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """It might still run, and the cluster would split. The activity log names it."""

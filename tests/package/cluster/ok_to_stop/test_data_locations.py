@@ -303,13 +303,13 @@ async def test_a_migration_may_lead_to_the_node(read):
     assert found(RESTART, facts, "tasks").waits
 
 
-async def test_a_restart_waits_for_the_member_that_a_rebuild_has_removed(read):
+async def test_a_restart_waits_for_the_node_that_a_rebuild_has_removed(read):
     facts = await read(RESTART, cluster=cluster(3).without_node("pve2"))
     assert "has no quorum for the minutes" in found(RESTART, facts, "quorum").message
     assert found(RESTART, evolve(facts, away=Away(returning=frozenset({"pve2"}))), "quorum").waits
 
 
-async def test_a_member_does_not_go_away_between_two_restores_of_a_rescue(read):
+async def test_a_node_does_not_go_away_between_two_restores_of_a_rescue(read):
     facts = await read(RESTART, tasks=())
     assert not found(RESTART, facts, "tasks").waits
     assert found(RESTART, evolve(facts, away=Away(receiving=frozenset({facts.name}))), "tasks").waits

@@ -1,4 +1,4 @@
-"""A new member and the QDevice. The table of members is that of corosync 3.1."""
+"""A new node and the QDevice. The table of nodes is that of corosync 3.1."""
 
 import pytest
 
@@ -32,7 +32,7 @@ async def not_needed():
     raise AssertionError("no certificate has to be copied")
 
 
-async def test_gets_the_certificate_of_another_member_without_a_subscription(tmp_path):
+async def test_gets_the_certificate_of_another_node_without_a_subscription(tmp_path):
     api = node(tmp_path / "member")
     new = node(tmp_path / "new")
     api.put(KEY, "secret", 0o660)

@@ -168,7 +168,7 @@ def test_a_reply_that_is_cut_off_or_empty_never_means_up_to_date():
         ([True] * 5, None, ("pve2",), True),
     ],
 )
-def test_a_restart_needs_a_quorum_without_the_member(online, qdevice, away, allowed):
+def test_a_restart_needs_a_quorum_without_the_node(online, qdevice, away, allowed):
     nodes = tuple(Node(name=f"pve{number}", nodeid=number + 1, online=on) for number, on in enumerate(online))
     cluster = Cluster(
         name="lab",

@@ -146,7 +146,7 @@ async def test_apt_stops_at_the_clusters_versions_and_obeys_the_owner(tmp_path, 
 
 @needs_apt
 @pytest.mark.parametrize(("theirs", "added"), [("6.14", []), ("6.17", ["6.17"]), ("7.0", ["7.0"])])
-async def test_the_default_kernel_brings_no_series_that_the_members_lack(tmp_path, theirs, added):
+async def test_the_default_kernel_brings_no_series_that_the_nodes_lack(tmp_path, theirs, added):
     offers = [
         offer
         for kind in ("kernel", "headers")

@@ -136,7 +136,7 @@ async def test_a_damaged_addition_costs_only_itself(cluster_node, path, is_used)
     assert not is_used or "damaged (/root/notes; 5 MiB)" in checks.settings(facts).message
 
 
-async def test_an_online_member_is_read_once_and_again_after_an_operation(cluster_node):
+async def test_an_online_node_is_read_once_and_again_after_an_operation(cluster_node):
     await cluster_node.seen(Contact.OFFLINE)
     assert not cluster_node.is_due()
     await cluster_node.seen(Contact.ONLINE)

@@ -223,7 +223,7 @@ async def test_says_when_the_boot_loader_ignores_the_pin(node):
 
 
 @pytest.mark.parametrize("defect", kernels.Defect)
-async def test_a_simulated_member_comes_back_from_a_bad_kernel(tmp_path, defect):
+async def test_a_simulated_node_comes_back_from_a_bad_kernel(tmp_path, defect):
     async with open_nodes(tmp_path, 1) as lab:
         node = lab.nodes["pve1"]
         said = []

@@ -121,7 +121,7 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
         assert last.alert_id == f"{name}:pve1"
 
 
-async def test_each_duty_has_time_to_succeed(registered, clock):
+async def test_each_job_has_time_to_succeed(registered, clock):
     for name, scheduled in registered.items():
         assert scheduled.job.every < scheduled.job.overdue_after, name
         assert scheduled.pause < scheduled.job.catch_up.total_seconds(), name
@@ -139,7 +139,7 @@ async def test_without_a_free_thread_provd_is_not_healthy(parts, registered, clo
     assert (await get(parts, "/healthz")).status_code == 200
 
 
-async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
+async def test_one_cause_is_one_alert(parts, registered, clock, monkeypatch):
     host = await host_in(parts, State.READY)
     background_jobs = parts.app_state.background_jobs
     background_jobs.add(evolve(registered[UPDATES.name], subjects=lambda: ["pve1"]))

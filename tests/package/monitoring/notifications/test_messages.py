@@ -183,7 +183,7 @@ def test_reports_certificates_that_were_not_renewed_in_time() -> None:
         (Event.CLUSTER_ROLLOUT_PAUSED, "The rebuild of the cluster is paused"),
     ],
 )
-def test_a_renewal_has_its_own_titles(event, title):
+def test_a_rollout_has_its_own_titles(event, title):
     notice = news_of(Activity(id=1, at=NOW, event=event, message="text"), None, URL)
     assert notice.title == title
     assert notice.url == f"{URL}/cluster"

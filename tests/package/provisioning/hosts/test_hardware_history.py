@@ -1,4 +1,4 @@
-"""Differences in the hardware of ready hosts, as cluster members report them."""
+"""Differences in the hardware of ready hosts, as cluster nodes report them."""
 
 import os
 import time

@@ -170,7 +170,7 @@ GB = 1 << 30
 def moving(
     facts: RebuildFacts, *guests: Guest, ha_services: tuple[HaService, ...] = (), **alike: Any
 ) -> RebuildFacts:
-    """One other member has 10 GiB for them."""
+    """One other node has 10 GiB for them."""
     alike = {"nodes": OTHERS, **alike}
     moves = [Migration(guest=guest, **alike) for guest in guests]
     migrations = Migrations(

@@ -57,7 +57,7 @@ def cluster_node(*held, filesystem="zfs", **state):
         (cluster_node(LVM_SYSTEM, [Content(LVM, "pve-OLD-1A")], bios=True), "BIOS"),
     ],
 )
-def test_a_member_that_would_not_come_back_is_blocked(facts, words):
+def test_a_node_that_would_not_come_back_is_blocked(facts, words):
     assert boot(facts).result == Result.BLOCKED
     assert words in boot(facts).message
     assert "renames" not in disks(facts).message or words == "BIOS"

@@ -79,7 +79,7 @@ from provd.proxmox.read.machine import CEPH, RUNNING_SYSTEM
 from support.install_plan import PLAN
 
 NEWCOMER = evolve(GOOD, survey=evolve(SURVEY, cluster=cluster(2)))
-"""pve3 is not a member of this one."""
+"""pve3 is not a node of this one."""
 DRAINED = with_facts(GOOD, drain=True)
 RESTARTING = with_facts(DRAINED, restart_guests=True)
 
@@ -125,7 +125,7 @@ def with_zfs(raid, *sizes):
 
 
 def with_nvme(*contents, names=("/dev/nvme0n1",)):
-    """A running member with one NVMe drive for each of `contents`."""
+    """A running node with one NVMe drive for each of `contents`."""
     disks = tuple(
         Disk(device=f"/dev/nvme{n}n1", serial=f"S6B{n}", wwn=f"eui.2538{n}") for n in range(len(contents))
     )
@@ -618,7 +618,7 @@ def test_a_major_upgrade_passes_from_the_first_node_to_the_last() -> None:
         assert run_checks(seen(releases={"pve1": pve1, "pve2": pve2, "pve3": "8.4.1"})).verdict is verdict
 
 
-def test_a_member_of_a_healthy_cluster_passes() -> None:
+def test_a_node_of_a_healthy_cluster_passes() -> None:
     """Every check has its evidence."""
     report = run_checks(GOOD)
     assert report.verdict is OK, [check for check in report.checks if check.result is not OK]
@@ -813,7 +813,7 @@ def test_unknown_facts_never_pass(facts: RebuildFacts) -> None:
 
 
 @given(a_situation)
-def test_no_member_leaves_without_quorum(facts: RebuildFacts) -> None:
+def test_no_node_leaves_without_quorum(facts: RebuildFacts) -> None:
     """This cannot be overridden. Exception: a cluster of two whose expected votes can be lowered."""
     if facts.cluster is None or facts.cluster_node is None:
         return
@@ -830,7 +830,7 @@ def test_no_member_leaves_without_quorum(facts: RebuildFacts) -> None:
 
 @given(a_situation)
 def test_a_passed_preflight_leads_to_the_end(facts: RebuildFacts) -> None:
-    """After other operations have ended, the member can leave and join."""
+    """After other operations have ended, the node can leave and join."""
     checks = {check.name: check for check in run_checks(facts).checks}
     cluster = facts.cluster
     if cluster is None:

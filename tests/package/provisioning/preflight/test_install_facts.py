@@ -1,4 +1,4 @@
-"""Whether a member can come back: its download, its network cards, its address and its corosync links."""
+"""Whether a node can come back: its download, its network cards, its address and its corosync links."""
 
 from ipaddress import ip_address, ip_interface
 

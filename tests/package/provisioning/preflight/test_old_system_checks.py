@@ -1,4 +1,4 @@
-"""The checks of what a running member says about itself, from its shell to the result."""
+"""The checks of what a running node says about itself, from its shell to the result."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""When the profile of a running member is applied, and how much of it."""
+"""When the profile of a running node is applied, and how much of it."""
 
 from collections.abc import AsyncIterator, Collection
 from contextlib import asynccontextmanager
@@ -89,7 +89,7 @@ async def test_a_network_cannot_cost_the_quorum(
     assert await apply(tmp_path, cluster_node) == kept
 
 
-async def test_fails_if_the_member_does_not_answer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_fails_if_the_node_does_not_answer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Before the first step, each of which has its own time limit."""
     monkeypatch.setattr(set_up, "ANSWER_SECONDS", 0.01)
     with pytest.RaisesGroup(DeadlinePassed, flatten_subgroups=True):

@@ -80,7 +80,7 @@ async def test_a_node_that_went_back_to_work_does_not_leave(parts, admin):
             await parts.sequencer.before_resume(operation)
 
 
-async def test_a_member_is_not_set_up_again(parts, admin):
+async def test_a_node_is_not_set_up_again(parts, admin):
     await host_in(parts, State.FIRST_BOOT)
     [operation] = parts.store.read(operations.active)
     await parts.store.write(
@@ -108,7 +108,7 @@ async def test_a_join_that_the_record_lacks_lists_the_votes(about_to_join, admin
     assert about_to_join.has_unfinished("restore_votes")
 
 
-async def test_a_member_without_the_temporary_key_is_left_alone(parts, about_to_join, admin):
+async def test_a_node_without_the_temporary_key_is_left_alone(parts, about_to_join, admin):
     await parts.sequencer.before_resume(about_to_join.operation)
     about_to_join.ssh.open.side_effect = AuthRefused("it was removed")
     with pytest.raises(Conflict, match="has joined"):

@@ -156,7 +156,7 @@ async def test_a_clock_jump_pauses_a_running_rebuild(
 async def test_the_clock_is_compared_before_an_answer(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, minutes: float | None
 ) -> None:
-    """A VM that was rolled back while it ran has an old clock. None: no member of a cluster responded."""
+    """A VM that was rolled back while it ran has an old clock. None: no node of a cluster responded."""
 
     async def difference(_: ClusterConnection) -> timedelta | None:
         await trio.lowlevel.checkpoint()

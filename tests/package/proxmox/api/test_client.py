@@ -1,4 +1,4 @@
-"""The API client for one member, with a simulated member over real HTTPS and arbitrary responses."""
+"""The API client for one node, with a simulated node over real HTTPS and arbitrary responses."""
 
 import json
 import time
@@ -57,7 +57,7 @@ class Served:
 
 @asynccontextmanager
 async def served(directory: Path, name: str | None = "lab", profile: str = "pve91") -> AsyncIterator[Served]:
-    """A cluster whose first member `pve1` listens on loopback and rejects requests without delay."""
+    """A cluster whose first node `pve1` listens on loopback and rejects requests without delay."""
     cluster = Cluster.create(
         directory / "cluster", name=name, ip="127.0.0.1", root_password=PASSWORD.reveal(), profile=profile
     )
@@ -70,11 +70,11 @@ async def served(directory: Path, name: str | None = "lab", profile: str = "pve9
             nursery.cancel_scope.cancel()
 
 
-# --- a member that behaves -------------------------------------------------------------------------
+# --- a node that behaves -------------------------------------------------------------------------
 
 
 async def test_status_of_a_cluster(tmp_path: Path) -> None:
-    """Name, quorum, version and all members, online or not."""
+    """Name, quorum, version and all nodes, online or not."""
     async with served(tmp_path) as lab:
         lab.cluster.add_cluster_node("pve2", "127.0.0.2")
         lab.cluster.add_cluster_node("pve3", "127.0.0.3", online=False)
@@ -134,11 +134,11 @@ async def test_configured_nodes(tmp_path: Path) -> None:
     ]
 
 
-# --- a member that says no -------------------------------------------------------------------------
+# --- a node that says no -------------------------------------------------------------------------
 
 
 async def test_a_wrong_password(tmp_path: Path) -> None:
-    """The error names the member, does not show the password, and is not retried."""
+    """The error names the node, does not show the password, and is not retried."""
     async with served(tmp_path) as lab:
         with pytest.raises(LoginRefused, match="rejected the cluster's root password") as caught:
             async with lab.open(password=Secret("a guess")):
@@ -167,7 +167,7 @@ async def test_a_changed_certificate(tmp_path: Path) -> None:
     assert WRONG in str(caught.value)
 
 
-async def test_an_unreachable_member(tmp_path: Path) -> None:
+async def test_an_unreachable_node(tmp_path: Path) -> None:
     """The error has its address and the reason."""
     async with served(tmp_path) as lab:
         pass
@@ -185,7 +185,7 @@ async def test_invalid_addresses(address: str) -> None:
 
 
 @pytest.mark.parametrize("profile", ["pve91", "pve81"])
-async def test_errors_contain_the_message_of_the_member(tmp_path: Path, profile: str) -> None:
+async def test_errors_contain_the_message_of_the_node(tmp_path: Path, profile: str) -> None:
     """New releases send it in the body, old ones in the status line."""
     async with served(tmp_path, profile=profile) as lab, lab.open() as api:
         with pytest.raises(ClusterFailed, match=r"/nowhere answered 501 Method 'GET /nowhere' not impl"):
@@ -297,7 +297,7 @@ def test_errors_name_the_parameters() -> None:
 
 
 async def test_a_ticket_is_not_shown(tmp_path: Path) -> None:
-    """`repr` of a ticket and of a member does not contain it."""
+    """`repr` of a ticket and of a node does not contain it."""
     assert "PVE:root@pam" not in repr(Ticket(ticket="PVE:root@pam:1234"))
     async with served(tmp_path) as lab, lab.open() as node:
         assert "PVE" in node.headers["Cookie"]

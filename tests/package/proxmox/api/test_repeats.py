@@ -61,7 +61,7 @@ async def test_many_reads_wait_once_for_a_lasting_failure(failure: Failure, auto
     [(595, "No route to host"), (500, "not installed"), (403, "denied"), httpx.ConnectError("refused")],
     ids=str,
 )
-async def test_a_dead_member_or_a_clear_answer_is_not_asked_again(failure: Failure) -> None:
+async def test_a_dead_node_or_a_clear_answer_is_not_asked_again(failure: Failure) -> None:
     with pytest.raises(ClusterFailed):
         await failing([failure]).get("/nodes/pve2/version")
 

@@ -28,7 +28,7 @@ OTHERS = (
     "ssh-rsa AAAAB3Nza+5 root@pve3.example.org\n"
     "# root@pve3 was here\n"
 )
-"""Lines of other members, some of them similar to those of pve3."""
+"""Lines of other nodes, some of them similar to those of pve3."""
 PVE3 = "ssh-rsa AAAAB3Nza+3 root@pve3\n"
 
 
@@ -155,7 +155,7 @@ async def test_incomplete_input_does_not_start_a_join(lab: Lab) -> None:
 
 
 async def test_the_cluster_does_not_get_the_temporary_key(lab: Lab) -> None:
-    """`pvecm updatecerts` would copy it from these files to every member."""
+    """`pvecm updatecerts` would copy it from these files to every node."""
     host = FakeRoot(lab.newcomer)
     for name in ("authorized_keys", "authorized_keys.org"):
         host.put(f"root/.ssh/{name}", f"{EPHEMERAL}\n")

@@ -78,7 +78,7 @@ ANSWERS: dict[str, Any] = {
 
 
 def answering(answers: Mapping[str, Any], refusals: Mapping[str, tuple[int, str]] = {}) -> ApiClient:
-    """A member with these responses and errors. It rejects other paths as not implemented."""
+    """A node with these responses and errors. It rejects other paths as not implemented."""
 
     def answer(request: httpx.Request) -> httpx.Response:
         path = request.url.path.removeprefix("/api2/json")

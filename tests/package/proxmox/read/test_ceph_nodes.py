@@ -1,4 +1,4 @@
-"""A member without Ceph speaks only for itself."""
+"""A node without Ceph speaks only for itself."""
 
 from package.proxmox.read.api_answers import ANSWERS, answering
 from provd.proxmox.read.survey import survey
@@ -11,7 +11,7 @@ BOTH_ONLINE = {path: data for path, data in ANSWERS.items() if path != METADATA}
 }
 
 
-async def test_another_member_lists_the_nodes():
+async def test_another_node_lists_the_nodes():
     hosts = [{"type": "host", "name": "empty"}, {"type": "host", "children": [{"type": "osd", "host": "c"}]}]
     lists = {"mon": [{"host": "b"}], "mgr": [], "mds": [], "osd": {"root": {"children": hosts}}}
     answers = BOTH_ONLINE | {f"/nodes/b/ceph/{kind}": data for kind, data in lists.items()}
@@ -20,7 +20,7 @@ async def test_another_member_lists_the_nodes():
     assert found.ceph_unread == {}
 
 
-async def test_a_member_that_cannot_be_asked_is_unknown():
+async def test_a_node_that_cannot_be_asked_is_unknown():
     refusals = {METADATA: NOT_INSTALLED, "/nodes/b/ceph/mon": (595, "No route to host")}
     found = await survey(answering(BOTH_ONLINE, refusals))
     assert found.why_ceph_is_unknown(found.cluster.node("a")) == ""

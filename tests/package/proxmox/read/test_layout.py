@@ -1,4 +1,4 @@
-"""From what a member reports about its installation to the answer file of its rebuild."""
+"""From what a node reports about its installation to the answer file of its rebuild."""
 
 import re
 import tomllib

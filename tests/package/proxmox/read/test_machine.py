@@ -1,4 +1,4 @@
-"""What a running member reports about its machine, by a real shell in the directory of a simulated one."""
+"""What a running node reports about its machine, by a real shell in the directory of a simulated one."""
 
 import json
 from pathlib import Path
@@ -32,7 +32,7 @@ async def describe(directory: Path, hardware: Hardware, *, bond: str = "") -> Id
 
 
 @pytest.mark.parametrize("hardware", [nuc(MAC, "10.0.0.7"), hostile(gpu_node(MAC, "10.0.0.7"))])
-async def test_a_member_is_recognized_as_the_machine_that_requests_an_answer(
+async def test_a_node_is_recognized_as_the_machine_that_requests_an_answer(
     tmp_path: Path, hardware: Hardware
 ) -> None:
     member = await describe(tmp_path, hardware)

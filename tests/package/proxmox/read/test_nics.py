@@ -1,4 +1,4 @@
-"""The network cards of a member, without an SSH key."""
+"""The network cards of a node, without an SSH key."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Reads the state of a cluster, from simulated members over real HTTPS and from arbitrary responses."""
+"""Reads the state of a cluster, from simulated nodes over real HTTPS and from arbitrary responses."""
 
 from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
@@ -54,12 +54,12 @@ def populate(cluster: Cluster) -> None:
         ]
 
 
-# --- members that behave ---------------------------------------------------------------------------
+# --- nodes that behave ---------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("profile", ["pve81", "pve84", "pve91", "pve92"])
 async def test_root_sees_everything(tmp_path: Path, profile: str) -> None:
-    """Members with votes, links and certificates, guests, HA and replication, for every release."""
+    """Nodes with votes, links and certificates, guests, HA and replication, for every release."""
     async with served_cluster(tmp_path, profile=profile) as cluster:
         populate(cluster)
         with cluster.edit() as state:
@@ -123,7 +123,7 @@ async def test_uses_the_custom_certificate(tmp_path: Path) -> None:
         assert own.not_after is not None
 
 
-async def test_knows_only_the_processors_that_members_report(tmp_path: Path) -> None:
+async def test_knows_only_the_processors_that_nodes_report(tmp_path: Path) -> None:
     async with served_cluster(tmp_path) as cluster:
         with cluster.edit() as state:
             state.nodes["pve2"].machine = "aarch64"
@@ -179,11 +179,11 @@ async def test_a_token_without_sys_audit(tmp_path: Path) -> None:
             await looked_at(cluster, with_token(cluster, {"/": ["VM.Audit"]}))
 
 
-# --- answers as real members give them -------------------------------------------------------------
+# --- answers as real nodes give them -------------------------------------------------------------
 
 
 async def test_a_full_cluster() -> None:
-    """Every field, in the formats of real members. Inaccessible data is marked as unknown."""
+    """Every field, in the formats of real nodes. Inaccessible data is marked as unknown."""
     found = await survey(answering(ANSWERS))
     lab = found.cluster
     assert lab is not None
@@ -243,7 +243,7 @@ async def test_ha_groups_and_rules() -> None:
     ],
 )
 async def test_no_ceph_and_unknown_ceph(status: int, message: str, seen: bool) -> None:
-    """A member without Ceph reports this. Other errors mean that the state is unknown."""
+    """A node without Ceph reports this. Other errors mean that the state is unknown."""
     rest = {path: data for path, data in ANSWERS.items() if "ceph" not in path}
     found = await survey(answering(rest, {"/cluster/ceph/metadata": (status, message)}))
     assert found.ceph_nodes == (frozenset() if seen else None)

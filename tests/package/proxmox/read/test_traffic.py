@@ -80,7 +80,7 @@ async def test_a_routine_look_notices_maintenance_and_a_missing_node(tmp_path, m
         assert await seen(maintenance=True, online=False) == (True, False)
 
 
-async def test_a_dry_run_shares_a_survey_only_of_the_same_member_and_status(tmp_path):
+async def test_a_dry_run_shares_a_survey_only_of_the_same_node_and_status(tmp_path):
     async with open_lab(tmp_path) as lab:
         survey = lab.connection.survey
         with one_dry_run():

@@ -83,12 +83,12 @@ async def test_a_host_does_not_join_unchecked(monkeypatch):
 
 
 @pytest.mark.parametrize("text", ["", "YQ==\n", "\nYQ==", "YQ==\nY"])
-async def test_a_new_member_needs_both_files_of_corosync(text):
+async def test_a_new_node_needs_both_files_of_corosync(text):
     with pytest.raises(ClusterFailed, match="did not send"):
         await ClusterAdmin.add_node(answering(Completed(0, text, "")), "pve2", {}, None)
 
 
-async def test_a_member_is_not_imported_with_unread_disks():
+async def test_a_node_is_not_imported_with_unread_disks():
     importer = AsyncMock(app_state=Mock())
     node = Mock()
     importer.app_state.store.read.return_value = [node]

@@ -93,7 +93,7 @@ async def test_backups_on_a_guest_are_as_safe_and_as_new_as_its_data(lab, data, 
     assert any(gap[:2] == ("storage_dies", "inner") for gap in gaps(found)) == ("none" in expected[1])
 
 
-async def test_a_guest_on_another_node_shares_the_fate_of_its_file_server(lab):
+async def test_a_guest_on_another_node_shares_the_recovery_of_its_file_server(lab):
     lab.storages["inner"] = share(SERVER, export="/data")
     lab.guest(139, SERVES, DATA)
     lab.back_up(139, "nas", 5)

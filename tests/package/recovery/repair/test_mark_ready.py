@@ -39,7 +39,7 @@ async def cancelled_host(parts: Parts) -> HostId:
 
 
 def marker(parts: Parts, *, online: bool | None) -> ReadyMarker:
-    """With a cluster in which nuc1 is online or not; None: no member responds."""
+    """With a cluster in which nuc1 is online or not; None: no node responds."""
 
     async def survey() -> Any:
         if online is None:

@@ -1,4 +1,4 @@
-"""Whether a dead member can be replaced, and on which disks its guests were."""
+"""Whether a dead node can be replaced, and on which disks its guests were."""
 
 import pytest
 from attrs import evolve

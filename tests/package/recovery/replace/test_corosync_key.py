@@ -1,4 +1,4 @@
-"""A new corosync key reaches all members or none. Real shells run in directories that replace `/`."""
+"""A new corosync key reaches all nodes or none. Real shells run in directories that replace `/`."""
 
 from contextlib import asynccontextmanager
 
@@ -50,7 +50,7 @@ async def no_obstacle():
     return ""
 
 
-async def test_corosync_reloads_once_after_all_members_have_the_same_new_key(nodes, tmp_path):
+async def test_corosync_reloads_once_after_all_nodes_have_the_same_new_key(nodes, tmp_path):
     await renew_key(nodes, CLUSTER, no_obstacle)
     [(name, key, mode)] = nodes.files()
     assert name == "authkey"
@@ -60,7 +60,7 @@ async def test_corosync_reloads_once_after_all_members_have_the_same_new_key(nod
     assert len({line.split()[0] for line in (tmp_path / "loaded").read_text().splitlines()}) == 1
 
 
-async def test_no_key_changes_if_a_member_does_not_answer(nodes):
+async def test_no_key_changes_if_a_node_does_not_answer(nodes):
     nodes.unreachable = {"pve4"}
     with pytest.raises(ClusterFailed, match="pve4"):
         await renew_key(nodes, CLUSTER, no_obstacle)

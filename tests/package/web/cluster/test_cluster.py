@@ -76,7 +76,7 @@ async def open_parts_in(directory: Path, proxmox: dict[str, object]) -> AsyncIte
 
 @asynccontextmanager
 async def open_lab(directory: Path) -> AsyncIterator[Lab]:
-    """Two members, and provd with a token for them."""
+    """Two nodes, and provd with a token for them."""
     async with served_cluster(directory, 2, privileges=("Sys.Audit", "VM.Audit")) as cluster:
         proxmox: dict[str, object] = {
             "existing_node": f"{NET}.1",
@@ -144,7 +144,7 @@ async def test_shows_the_holder_of_the_membership_lock(tmp_path: Path) -> None:
 
 
 async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
-    """It returns with the end of the operation. The table shows the new member."""
+    """It returns with the end of the operation. The table shows the new node."""
     async with open_lab(tmp_path) as lab:
         lab.cluster.add_cluster_node("pve5", f"{NET}.5", online=False)
         with lab.cluster.edit() as state:
@@ -182,7 +182,7 @@ async def test_a_check_in_progress(tmp_path: Path) -> None:
 
 
 async def test_problems_are_on_the_hosts_page_too(tmp_path: Path) -> None:
-    """But no warnings. Text from members is escaped."""
+    """But no warnings. Text from nodes is escaped."""
     async with open_lab(tmp_path) as lab:
         await lab.document("POST", json={})
         assert 'data-concern="cluster"' not in await lab.page("/")
@@ -197,7 +197,7 @@ async def test_problems_are_on_the_hosts_page_too(tmp_path: Path) -> None:
 
 
 async def test_an_unreachable_cluster(tmp_path: Path) -> None:
-    """Shows the error and the known members."""
+    """Shows the error and the known nodes."""
     async with open_lab(tmp_path) as lab:
         await lab.document("POST", json={})
         with lab.cluster.edit() as state:
@@ -222,7 +222,7 @@ async def test_without_a_cluster(tmp_path: Path) -> None:
 
 
 async def renew(parts: Parts) -> Operation:
-    """A renewal of a cluster whose only host has joined it again, while its guests return."""
+    """A rollout of a cluster whose only host has joined it again, while its guests return."""
     host = await parts.provisioning.registry.register(
         HostDefinition(mac=Mac("02:00:00:00:00:02"), server_type="c", hostname="pve2"), "a test"
     )
@@ -234,7 +234,7 @@ async def renew(parts: Parts) -> Operation:
     return await parts.store.write(write)
 
 
-async def test_cancelling_the_return_of_guests_pauses_the_renewal(
+async def test_cancelling_the_return_of_guests_pauses_the_rollout(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """But not if the operation has ended."""
@@ -263,8 +263,8 @@ def paused(parts: Parts) -> str:
     return parts.updates.rollouts.latest.paused
 
 
-async def test_a_renewal_ends_with_its_cluster(tmp_path: Path) -> None:
-    """With another cluster, it would erase members of the former one."""
+async def test_a_rollout_ends_with_its_cluster(tmp_path: Path) -> None:
+    """With another cluster, it would erase nodes of the former one."""
     async with open_parts_in(tmp_path, {}) as parts:
         operation = await renew(parts)
         assert operation.host_id is not None

@@ -34,7 +34,7 @@ async def test_the_page_links_the_report_also_of_a_removed_host(parts: Parts) ->
     assert "answer: answer_sent" in text
 
 
-async def test_has_the_releases_of_the_members(parts: Parts) -> None:
+async def test_has_the_releases_of_the_nodes(parts: Parts) -> None:
     last = report_of("pve1", "pve2")
     parts.monitoring.cluster_monitor.last = evolve(
         last, survey=evolve(last.survey, releases={"pve1": "9.1.4"})

@@ -1,4 +1,4 @@
-"""Editing a host: all or nothing, with errors at their field, and never against a running member."""
+"""Editing a host: all or nothing, with errors at their field, and never against a running node."""
 
 from functools import partial
 
@@ -85,8 +85,8 @@ async def test_a_wrong_value_names_its_field_and_changes_nothing(parts, body, fi
 
 
 @pytest.mark.parametrize("card", ["52:54:00:00:00:01", None, "never read"])
-async def test_a_member_keeps_its_name(parts, card):
-    """Also if provd does not know its cards, or the members at all. Its next address can change."""
+async def test_a_node_keeps_its_name(parts, card):
+    """Also if provd does not know its cards, or the nodes at all. Its next address can change."""
     host = await host_in(parts, State.READY)
     if card != "never read":
         await add_cluster_node(parts, "pve1", card)
@@ -96,7 +96,7 @@ async def test_a_member_keeps_its_name(parts, card):
     assert (await edit(parts, host, hostname="pve1", address=ADDRESS))[0] == 200
 
 
-async def test_a_host_gets_the_name_of_the_member_that_it_is(parts):
+async def test_a_host_gets_the_name_of_the_node_that_it_is(parts):
     host = await register(parts, "pve1")
     await add_cluster_node(parts, "pve1", "52:54:00:00:00:99")
     await add_cluster_node(parts, "pve2", str(host.mac))

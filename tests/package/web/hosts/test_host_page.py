@@ -177,7 +177,7 @@ async def test_boot_once_without_tools(parts: Parts) -> None:
     assert "boot-once-program" in page.all("id")
 
 
-async def test_a_running_member_that_provd_has_not_installed(parts: Parts) -> None:
+async def test_a_running_node_that_provd_has_not_installed(parts: Parts) -> None:
     """Is not shown like a machine without a system."""
     host = await register(parts, "pve1")
     assert "Not installed by provd yet." in Page(await html(parts, f"/hosts/{host.id}")).text

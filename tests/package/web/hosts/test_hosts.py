@@ -244,7 +244,7 @@ async def test_the_last_view_is_remembered(parts: Parts) -> None:
 
 
 async def test_an_introduction_without_hosts(parts: Parts) -> None:
-    """The guide asks for the members of the configured cluster, until there is a host."""
+    """The guide asks for the nodes of the configured cluster, until there is a host."""
     page = Page(await html(parts, "/"))
     assert "hidden" in page.by_id("hosts-section")
     assert Page(await html(parts, "/add")).by_id("step-cluster")["aria-current"] == "step"

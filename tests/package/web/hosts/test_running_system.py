@@ -93,8 +93,8 @@ def test_backticks_become_code_and_nothing_else_does():
     assert prose("run `a <b>` or ` <i>") == "run <code>a &lt;b&gt;</code> or ` &lt;i&gt;"
 
 
-async def test_a_renewal_shows_on_the_first_page_and_in_the_status(parts):
-    """Its waiting members need no attention, but cannot be edited."""
+async def test_a_rollout_shows_on_the_first_page_and_in_the_status(parts):
+    """Its waiting nodes need no attention, but cannot be edited."""
     first, second = [await host_in(parts, State.READY, f"pve{number}", number) for number in (1, 2)]
     assert (await (await get(parts, "/api/status")).get_json())["renewal"] is None
     await parts.store.write(

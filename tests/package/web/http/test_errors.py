@@ -132,7 +132,7 @@ async def test_all_errors_for_machines_are_identical(caplog: pytest.LogCaptureFi
     assert b"does not change it" in answers[0][2]
 
 
-async def test_a_problem_has_the_members_of_the_rfc() -> None:
+async def test_a_problem_has_the_nodes_of_the_rfc() -> None:
     """Title, status and detail, and provd's own. The default title is that of the status."""
     async with QuartTrio("test").app_context():
         response = problem(503, detail="too many", limit=3)

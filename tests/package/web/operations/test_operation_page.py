@@ -233,7 +233,7 @@ async def test_the_cancel_dialog_depends_on_the_state(parts: Parts) -> None:
     assert shown(parts)["undo"] == []
 
 
-async def test_cancelling_a_waiting_member_changes_nothing(parts: Parts) -> None:
+async def test_cancelling_a_waiting_node_changes_nothing(parts: Parts) -> None:
     """The dialog uses the stage in the database."""
     host = await register(parts, "pve1")
 
@@ -507,7 +507,7 @@ async def test_an_operation_without_recorded_steps_has_its_phases(parts):
     assert found[1]["until"] == found[2]["since"] is not None
 
 
-async def test_a_leftover_is_shown_until_it_is_dismissed(parts):
+async def test_an_unfinished_step_is_shown_until_it_is_dismissed(parts):
     host = await host_in(parts, State.READY)
     await parts.store.write(lambda db: unfinished_steps.put_failure(db, host.id, "profile", EVIL))
     for path in ("/ops/1", "/hosts/1"):

@@ -253,7 +253,7 @@ async def test_counts_repeated_steps(store: Store) -> None:
     assert {station["hop"]: station["times"] for station in found["stations"]}["script"] == 3
 
 
-async def test_expects_nothing_of_a_member_that_waits_to_leave(store: Store) -> None:
+async def test_expects_nothing_of_a_node_that_waits_to_leave(store: Store) -> None:
     """Its rebuild has started, but its machine does not boot yet."""
     world = World(store)
     host = await world.host()

@@ -201,7 +201,7 @@ async def test_shares_a_machine_with_a_dhcp_server(
         assert renewed.yiaddr == lease.yiaddr
 
 
-async def test_a_dhcp_server_started_later_receives_the_renewals(lan: Lan) -> None:
+async def test_a_dhcp_server_started_later_receives_the_rollouts(lan: Lan) -> None:
     """Also if its socket is bound to neither an interface nor an address."""
     async with lan.provd() as sharing:
         assert sharing == "ALONE"
