@@ -22,7 +22,7 @@ from attrs import frozen
 ROOT = Path(__file__).parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "tests")]
 from package.baremetal.pxe.dhcp.client import packet  # noqa: E402
-from support.namespaces import (
+from support.namespaces import (  # noqa: E402
     Namespace,
     namespaces,
     obstacle,

@@ -25,7 +25,7 @@ from attrs import astuple, frozen
 ROOT = Path(__file__).parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "tests")]
 from deploy.lab.homelab import Lab, prepare  # noqa: E402
-from support.namespaces import (
+from support.namespaces import (  # noqa: E402
     bridge,
     namespaces,
     obstacle,
