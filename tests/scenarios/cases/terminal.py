@@ -13,7 +13,7 @@ from deploy.lab.machine.machine import Machine, Phase
 from scenarios.cases.case_file import Step
 from scenarios.homelabs.builder import Site
 from scenarios.homelabs.owner import Owner
-from support.daemon.command import at_terminal, provd
+from support.daemon.command import Answer, at_terminal, provd
 from support.daemon.world import Json
 
 _CONSENT = (
@@ -41,7 +41,7 @@ class Terminal:
         print(f"$ provd {line}\n{ended.out}{ended.err}(status {ended.status})")
         return ended.status, " ".join(f"{ended.out} {ended.err}".split())
 
-    async def converse(self, line: str, *answers: str) -> tuple[int, str]:
+    async def converse(self, line: str, *answers: Answer) -> tuple[int, str]:
         """Run `provd LINE` at a terminal with these answers, and return its status and the dialogue."""
         ended = await at_terminal(
             *shlex.split(line), answers=answers, config=self.site.world.lab.configuration

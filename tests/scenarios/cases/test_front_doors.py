@@ -13,6 +13,7 @@ from scenarios.cases.case_file import read_case
 from scenarios.cases.past_operations import kinds
 from scenarios.cases.terminal import Terminal
 from scenarios.cases.three_nodes import HOMELAB
+from support.daemon.command import Answer
 
 REBUILD = "host rebuild pve3 --accept-untested network-boot --wait"
 
@@ -33,7 +34,15 @@ async def test_a_rebuild_with_the_default_answers_keeps_guests_files_and_passwor
     async with connected(tmp_path) as terminal:
         cluster = terminal.site.world.cluster
         places = {guest.vmid: (guest.node, guest.status) for guest in cluster.read().guests}
-        status, said = await terminal.converse(REBUILD, "", "", "", "", "", "y")
+        status, said = await terminal.converse(
+            REBUILD,
+            Answer("Where do you install pve3?"),
+            Answer("Migrate its guests"),
+            Answer("get back?"),
+            Answer("Keep the root password"),
+            Answer("May they restart?"),
+            Answer("This erases", "y"),
+        )
         assert status == 0
         assert "root keeps its password" in said
         assert {guest.vmid: (guest.node, guest.status) for guest in cluster.read().guests} == places
@@ -61,13 +70,25 @@ async def test_a_script_learns_all_options_at_once_and_gets_the_new_password(tmp
 
 async def test_a_new_disk_leads_to_a_move_which_erases_nothing(tmp_path):
     async with connected(tmp_path) as terminal:
-        status, said = await terminal.converse(REBUILD, "2", "", "y")
+        status, said = await terminal.converse(
+            REBUILD,
+            Answer("Where do you install pve3?", "2"),
+            Answer("May they restart?"),
+            Answer("Continue?", "y"),
+        )
         assert status == 0
         assert await kinds(terminal) == ["move"]
         assert "This switches pve3 off" in said
         terminal.site.machines["pve3"].replace_disk("nvme0n1", serial="NEWDISK")
         terminal.site.world.nursery.start_soon(terminal.boot_when_asked, terminal.site.machines["pve3"])
-        assert (await terminal.converse("host recover pve3", "", "y", "y"))[0] == 0
+        assert (
+            await terminal.converse(
+                "host recover pve3",
+                Answer("How does pve3 come back?"),
+                Answer("Is the old system off", "y"),
+                Answer("This locks the old pve3 out", "y"),
+            )
+        )[0] == 0
         guests = terminal.site.world.cluster.read().guests
         assert {guest.vmid for guest in guests if guest.node == "pve3"} == {111, 112, 113}
 
@@ -78,7 +99,13 @@ async def test_install_registers_and_inspects_a_machine(tmp_path):
         assert (await terminal.run(f"host install {machine.mac} --dry-run"))[0] == 0
         assert len(await terminal.read("host list")) == 3
         terminal.site.world.nursery.start_soon(terminal.boot_when_asked, machine)
-        status, _ = await terminal.converse(f"host install {machine.mac} --wait", "", "", "pve4", "y")
+        status, _ = await terminal.converse(
+            f"host install {machine.mac} --wait",
+            Answer("Use ext4 on one disk?"),
+            Answer("Keys of the disks to erase"),
+            Answer("Name of the node", "pve4"),
+            Answer("This installs pve4", "y"),
+        )
         assert status == 0
         assert await kinds(terminal) == ["inspection", "rebuild"]
         assert terminal.site.world.node_states()["pve4"]
@@ -87,7 +114,7 @@ async def test_install_registers_and_inspects_a_machine(tmp_path):
 async def test_install_offers_a_usb_stick(tmp_path):
     async with connected(tmp_path) as terminal:
         assert (await terminal.run("host install"))[0] == 2
-        status, said = await terminal.converse("host install", "2")
+        status, said = await terminal.converse("host install", Answer("How do you install it?", "2"))
         assert status == 130
         assert "Enter this in the installer" in said
         assert await kinds(terminal) == []
@@ -99,7 +126,9 @@ async def test_a_command_that_follows_a_cancelled_update_of_the_cluster_fails(tm
         for machine in terminal.site.machines.values():
             offer_updates(machine.root, KERNEL)
         terminal.site.world.nursery.start_soon(cancel_first_operation, terminal)
-        status, said = await terminal.converse("cluster update --wait", "", "y")
+        status, said = await terminal.converse(
+            "cluster update --wait", Answer("May guests restart to migrate?"), Answer("in this order?", "y")
+        )
         assert status == 1
         assert len(await kinds(terminal)) == 1
         assert "cancelled" in said

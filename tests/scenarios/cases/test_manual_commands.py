@@ -14,6 +14,7 @@ from provd.admin.manual.pages import chapters, pages
 from scenarios.cases.building import build_case
 from scenarios.cases.terminal import Terminal
 from scenarios.cases.three_nodes import HOMELAB
+from support.daemon.command import Answer
 
 RUNS = (
     ("getting-started",),
@@ -35,7 +36,7 @@ RUNS = (
     ("dead-node",),
 )
 """The pages that share a homelab."""
-PROMPT = re.compile(r"(?m)(?:\]|root@pam):(?: (.*))?$")
+PROMPT = re.compile(r"(?m)(\[[^][]*\]|root@pam):(?: (.*))?$")
 
 
 def commands_of(page):
@@ -89,7 +90,7 @@ async def test_the_commands_print_what_the_manual_shows(tmp_path, run):
             await prepare(terminal, page)
             for line, shown in commands_of(page):
                 answers = [
-                    site.world.password if "root@pam" in prompt[0] else prompt[1] or ""
+                    Answer(prompt[1], site.world.password if "root@pam" in prompt[1] else prompt[2] or "")
                     for prompt in PROMPT.finditer(shown)
                 ]
                 with chdir(tmp_path):

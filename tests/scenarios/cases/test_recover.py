@@ -19,6 +19,7 @@ from scenarios.cases.running_guests import running
 from scenarios.cases.terminal import Terminal
 from scenarios.homelabs.judge import Judge, doubles
 from scenarios.homelabs.owner import Owner
+from support.daemon.command import Answer
 
 FOLDER = Path(__file__).parent
 CONTROL = read_case(FOLDER / "control.yaml")
@@ -26,6 +27,13 @@ CONTROL = read_case(FOLDER / "control.yaml")
 RECOVER = "host recover pve1"
 OFF = "--old-system-is-off"
 GO = "--yes --wait"
+HOW = "How does pve1 come back?"
+RESCUE = Answer("Is pve1 off, does it stay off, and may provd begin?", "y")
+NEW_DISK = Answer(HOW)
+NOT_NOW = Answer(HOW, "4")
+STAYS_OFF = Answer("Is the old system off, and does it stay off?", "y")
+REPLACE = Answer("This locks the old pve1 out of its cluster", "y")
+RETURN = Answer("Return these guests?", "y")
 
 
 def case_with(tmp_path, *replacements):
@@ -63,7 +71,7 @@ def at_home(terminal):
 
 async def test_one_command_asks_for_each_consent_once(tmp_path):
     async with after_death(tmp_path, case_with(tmp_path, ("qdevice: 192.0.2.3\n", ""))) as terminal:
-        status, said = await terminal.converse(RECOVER, "y", "", "y", "y")
+        status, said = await terminal.converse(RECOVER, RESCUE, NEW_DISK, REPLACE, RETURN)
         assert status == 0
         assert at_home(terminal) == {100, 101}
         assert [said.count(text) for text in ("stay off", "lowers the expected votes", "Error")] == [1, 1, 0]
@@ -91,20 +99,20 @@ async def test_a_script_learns_all_consents_at_once_and_starts_one_step_at_a_tim
 
 async def test_a_no_starts_nothing_further(tmp_path):
     async with after_death(tmp_path, CONTROL) as terminal:
-        assert (await terminal.converse(RECOVER, "n"))[0] == 130
+        assert (await terminal.converse(RECOVER, Answer(RESCUE.question, "n")))[0] == 130
         assert await kinds(terminal) == []
-        assert (await terminal.converse(RECOVER, "y", "", "n"))[0] == 130
+        assert (await terminal.converse(RECOVER, RESCUE, NEW_DISK, Answer(REPLACE.question, "n")))[0] == 130
         assert await kinds(terminal) == ["guests"]
         assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0
 
 
 async def test_a_node_that_starts_again_is_not_replaced(tmp_path):
     async with after_death(tmp_path, CONTROL, loses_disk=False) as terminal:
-        status, said = await terminal.converse(RECOVER, "y", "4")
+        status, said = await terminal.converse(RECOVER, RESCUE, NOT_NOW)
         assert status == 0
         assert said.endswith("provd host recover pve1")
         await terminal.site.switch_on(terminal.site.machines["pve1"])
-        status, said = await terminal.converse(RECOVER, "y")
+        status, said = await terminal.converse(RECOVER, RETURN)
         assert status == 0
         assert at_home(terminal) == {100, 101}
         assert "provd host volumes pve1" in said
@@ -119,11 +127,11 @@ async def test_a_script_locks_out_no_node_that_has_the_only_data_of_a_guest(tmp_
             assert status == expected
             assert "locks the old pve1 out" in said
             assert "in the old system: rootfs of CT 100 (wiki)." in said
-        status, said = await terminal.converse(RECOVER, "", "y", "n")
+        status, said = await terminal.converse(RECOVER, NEW_DISK, STAYS_OFF, Answer(REPLACE.question, "n"))
         assert status == 130
         assert "If you can repair pve1, start it" in said
         await terminal.site.switch_on(terminal.site.machines["pve1"])
-        assert (await terminal.converse(RECOVER, "y"))[0] == 0
+        assert (await terminal.converse(RECOVER, RETURN))[0] == 0
         assert at_home(terminal) == {100, 101}
         assert await kinds(terminal) == ["guests", "homecoming"]
 
@@ -202,7 +210,7 @@ async def test_it_waits_for_a_survivor_that_ha_has_reset(tmp_path):
         status, said = await terminal.run(f"{RECOVER} {GO}")
         assert status == 3
         assert "HA has probably reset them" in said
-        status, said = await terminal.converse(RECOVER, "n")
+        status, said = await terminal.converse(RECOVER, Answer("Are all old nodes off", "n"))
         assert status == 1
         assert "Waiting for another node" in said
         assert await kinds(terminal) == []
@@ -214,10 +222,17 @@ async def test_the_node_comes_back_from_a_usb_stick(tmp_path):
     async with after_death(tmp_path, CONTROL) as terminal:
         site = terminal.site
         password = tmp_path / "password"
-        assert (await terminal.converse(RECOVER, "y", "4"))[0] == 0
+        assert (await terminal.converse(RECOVER, RESCUE, NOT_NOW))[0] == 0
         manual_install = await site.world.install_by_hand(site.machines["pve1"])
         password.write_text(manual_install["password"])
-        answers = "3", manual_install["address"], "y", "y", "y", "y"
+        answers = (
+            Answer(HOW, "3"),
+            Answer("enter its address", manual_install["address"]),
+            Answer("Is it the same?", "y"),
+            STAYS_OFF,
+            REPLACE,
+            RETURN,
+        )
         status, said = await terminal.converse(f"{RECOVER} --password-file {password}", *answers)
         assert status == 0
         assert at_home(terminal) == {100, 101}
@@ -231,7 +246,9 @@ async def test_a_guest_that_was_off_stays_off_also_if_the_rescue_has_left_it_out
     )
     spare += "        scsi0: nas:105/vm-105-disk-0.qcow2,size=8G\n  pve2: {}\n"
     async with after_death(tmp_path, case_with(tmp_path, ("  pve2: {}\n", spare))) as terminal:
-        status, said = await terminal.converse(RECOVER, "n", "y", "", "y", "y")
+        status, said = await terminal.converse(
+            RECOVER, Answer("Rescue it anyway?", "n"), RESCUE, NEW_DISK, REPLACE, RETURN
+        )
         assert status == 0
         assert at_home(terminal) == {100, 101}
         assert "without usb0" in said

@@ -8,7 +8,7 @@ from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 from deploy.lab.runtime import true_time
 from scenarios.cluster.clusters import cluster_with
 from scenarios.recovery.guest_tasks import CONFIGS, PATH, actions, guest, order, replace_steps
-from support.daemon.command import at_terminal, provd
+from support.daemon.command import Answer, at_terminal, provd
 from support.simulator.daemon import SimulatedDaemon
 
 
@@ -59,7 +59,14 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         assert refused.status == 1
         assert "--accept-missing" in refused.err
         done = await at_terminal(
-            *command, "--accept-missing", "--wait", answers=["y", "y"], config=world.lab.configuration
+            *command,
+            "--accept-missing",
+            "--wait",
+            answers=[
+                Answer("continue from the state of their backup", "y"),
+                Answer("Is the old system off", "y"),
+            ],
+            config=world.lab.configuration,
         )
         assert done.status == 0, done.out
         assert "Is the old system off" in done.out, done.out

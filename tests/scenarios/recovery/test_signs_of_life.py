@@ -15,7 +15,7 @@ from scenarios.recovery.faulty_programs import held
 from scenarios.recovery.guest_tasks import guest
 from scenarios.replace.replacements import held_replacement
 from scenarios.updates.small_clusters import running
-from support.daemon.command import at_terminal, provd
+from support.daemon.command import Answer, at_terminal, provd
 from support.daemon.world import patch_daemons
 
 pytestmark = pytest.mark.simulated
@@ -53,7 +53,12 @@ async def test_a_rescue_takes_no_guest_from_a_node_that_has_run_again(tmp_path, 
         assert world.node_states()["pve3"]
         await world.power_off(machine)
         _, again = re.findall(r"`provd (.*?)`", " ".join(ended["advice"]))
-        asked = await at_terminal(*again.split(), "--wait", answers=["y"], config=world.lab.configuration)
+        asked = await at_terminal(
+            *again.split(),
+            "--wait",
+            answers=[Answer("does it stay off", "y")],
+            config=world.lab.configuration,
+        )
         assert asked.status == 0
         assert "Is pve3 off" in asked.out
         assert running(world) == {100, 101}

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import NamedTuple
 
 import pytest
 import trio
@@ -15,6 +16,7 @@ from attrs import frozen
 from support.daemon.forked import start_provd
 from support.timeouts import TIMEOUT
 
+WRONG_QUESTION = "The test has expected another question"
 AS_USER = Path(__file__).with_name("as_user.py")
 
 
@@ -37,37 +39,63 @@ async def provd(*arguments: str, config: Path | None = None, **variables: str) -
         return Ended(status, out.read_text(), err.read_text())
 
 
+class Answer(NamedTuple):
+    """What the owner types when a command asks a question. An empty text takes the default."""
+
+    question: str
+    """Words that the command has printed since the last answer."""
+    text: str = ""
+
+
 class Keyboard(io.StringIO):
     """A terminal that has the answers in order, and echoes each. A further question gets the end of input."""
+
+    def __init__(self, answers: Sequence[Answer], screen: Path) -> None:
+        super().__init__()
+        self._answers = iter(answers)
+        self._screen = screen
+        self._seen = 0
 
     def isatty(self) -> bool:
         return True
 
     def readline(self, size: int = -1) -> str:
-        line = super().readline(size)
+        line = self._next_line()
         os.write(2, line.encode())
         return line
 
     def read_password(self, prompt: str) -> str:
         os.write(2, f"{prompt}\n".encode())
-        return super().readline().strip()
+        return self._next_line().strip()
+
+    def _next_line(self) -> str:
+        if (answer := next(self._answers, None)) is None:
+            return ""
+        shown = self._screen.read_text()
+        if answer.question not in " ".join(shown[self._seen :].split()):
+            os.write(2, f"\n{WRONG_QUESTION}: {answer.question}\n".encode())
+            return ""
+        self._seen = len(shown)
+        return f"{answer.text}\n"
 
 
-def _type(answers: Sequence[str], patch: pytest.MonkeyPatch) -> None:
-    patch.setattr(sys, "stdin", Keyboard("".join(f"{answer}\n" for answer in answers)))
+def _type(answers: Sequence[Answer], screen: Path, patch: pytest.MonkeyPatch) -> None:
+    patch.setattr(sys, "stdin", Keyboard(answers, screen))
     patch.setattr("click.termui.hidden_prompt_func", sys.stdin.read_password)
 
 
-async def at_terminal(*arguments: str, answers: Sequence[str], config: Path) -> Ended:
+async def at_terminal(*arguments: str, answers: Sequence[Answer], config: Path) -> Ended:
     """Run a command that gets these answers. `out` has the whole dialogue."""
     environ = os.environ | {"PROVD_CONFIG": str(config), "RUNTIME_DIRECTORY": str(config.parent / "run")}
     with TemporaryDirectory() as directory, trio.fail_after(10 * TIMEOUT):
         screen = Path(directory, "screen")
         environ["COLUMNS"] = "100"
         process = start_provd(
-            arguments, out=screen, err=screen, environ=environ, before=partial(_type, answers)
+            arguments, out=screen, err=screen, environ=environ, before=partial(_type, answers, screen)
         )
-        return Ended(await process.wait(), screen.read_text(), "")
+        ended = Ended(await process.wait(), screen.read_text(), "")
+    assert WRONG_QUESTION not in ended.out, ended.out
+    return ended
 
 
 async def provd_as(user: int, *arguments: str, **variables: str) -> Ended:
