@@ -20,8 +20,7 @@ function requestOf(form) {
     cluster_password: data.get("cluster_password") || undefined,
     cards: cards.length ? Object.fromEntries(cards.filter(([, mac]) => mac.trim()).map(([name, mac]) => [name.slice(5), mac])) : undefined,
     disks: data.getAll("disks").join(" ").match(/[^\s,]+/g) ?? [],
-    // Without this list, a check ticks the guests that provd recommends.
-    restore_guests: form.elements.restore_guests && data.getAll("restore_guests").map(Number),
+    restore_guests: data.getAll("restore_guests").map(Number),
     accept_untested: data.getAll("accept_untested"),
     start_as_before: form.elements.start_as_before?.checked ?? true,
     keep_root_password: form.elements.keep_root_password?.checked ?? true,
@@ -38,6 +37,7 @@ export function wireReplace(id) {
   const blank = form().cloneNode(true);
   let checks = 0;
   let hasOwnCards = false;
+  let hasOwnGuests = false;
   let hasOwnWay = false;
 
   function showWay() {
@@ -53,8 +53,12 @@ export function wireReplace(id) {
     setText(byId("replace-verdict"), "Checking…");
     showPasswordProblem(form());
     try {
-      // Until the operator changes the cards, provd proposes them again, for example after an inspection.
-      const html = await fragment("POST", `${path}?dry_run=true`, { ...request, cards: hasOwnCards ? request.cards : undefined });
+      // Until the operator changes the cards or guests, provd proposes them again, for example after an inspection.
+      const html = await fragment("POST", `${path}?dry_run=true`, {
+        ...request,
+        cards: hasOwnCards ? request.cards : undefined,
+        restore_guests: hasOwnGuests ? request.restore_guests : undefined,
+      });
       // Only the last check counts, in whatever order they end.
       if (mine === checks) merge(form(), html);
     } catch (problem) {
@@ -84,6 +88,7 @@ export function wireReplace(id) {
       // No consent outlasts the dialog: a reset would bring back the ticks of an earlier answer.
       form().replaceWith(blank.cloneNode(true));
       byId("replace-title").focus();
+      hasOwnGuests = false;
       hasOwnWay = false;
       showWay();
       await check({ keep_root_password: true, start_as_before: true });
@@ -113,6 +118,7 @@ export function wireReplace(id) {
       check({ ...requestOf(form()), disks: [], serial: undefined, server_type: undefined });
     } else if (name && name !== "hostname") {
       hasOwnCards ||= name.startsWith("card-");
+      hasOwnGuests ||= name === "restore_guests";
       check();
     }
   });

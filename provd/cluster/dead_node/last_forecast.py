@@ -25,6 +25,7 @@ def with_last_forecast(
         for forecast in forecasts
         for guest in guests_in([forecast])
         if (guest.vmid, guest.identity) == (recovery.guest.vmid, recovery.guest.identity)
+        and not guest.needs_older_backup
     ]
     if backups := [
         (when, guest.data_at, guest.backup) for when, guest in seen if guest.backup and guest.data_at

@@ -29,6 +29,7 @@ from provd.domain.guests.data_sources import rank_sources
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.guests.recovery_options import in_older_backups
+from provd.domain.operations import Kind
 from provd.domain.text.untrusted_json import one_line
 from provd.operations.context import Context
 from provd.proxmox.read import guests
@@ -36,7 +37,7 @@ from provd.proxmox.read.guests import StoredGuest
 from provd.store import unfinished_steps
 from provd.store.guests import guest_orders, guest_progress
 from provd.store.host_changes import Change
-from provd.store.recovery import discarded_old_data, failback
+from provd.store.recovery import discarded_old_data, failback, replace
 
 
 @frozen
@@ -97,6 +98,19 @@ class GuestActions:
             return await self._restore_here(observed)
         return await self._use_replica(observed)
 
+    def waits_for_consent(self) -> bool:
+        """Whether a replacement has restored it without some data, and leaves its start to the owner."""
+        context = self.context
+        past = context.store.read(lambda db: replace.current(db, context.host_id))
+        if past is None or context.operation.kind is Kind.RESCUE:
+            return False
+        may_wait = any(chosen.vmid == self.order.vmid and chosen.needs_all_data for chosen in past.restores)
+        return may_wait and bool(self._came_without())
+
+    def _came_without(self) -> list[str]:
+        tasks = self.context.store.read(lambda db: guest_orders.of(db, self.context.host_id, self.order.vmid))
+        return [key for task in tasks for key in task.came_without]
+
     async def start(self, observed: GuestObservation) -> str:
         """Start the guest, through HA if that manages it, take it off the task list, and return its node."""
         context = self.context
@@ -107,8 +121,7 @@ class GuestActions:
         await self.show(GuestStage.STARTING, node)
         if not await self.observer.is_running(observed):
             if not self.order.target:  # A rescue has the consent before it changes anything.
-                tasks = context.store.read(lambda db: guest_orders.of(db, context.host_id, guest.vmid))
-                self._require_consent([key for task in tasks for key in task.came_without])
+                self._require_consent(self._came_without())
             await self._require_needs(observed.stored, node)
             await self._require_home_off(observed)
             service = self._service(observed)

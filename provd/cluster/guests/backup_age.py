@@ -20,9 +20,9 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
     past = context.store.read(lambda db: replace.current(db, context.host_id))
     if past is None or context.operation.kind is Kind.RESCUE:
         return
-    doubts = rank_sources(guest).doubts_against_restore(now())
+    may_be_outdated = rank_sources(guest).may_have_newer_data(now())
     for shown in (restore.shown for restore in past.restores if restore.vmid == guest.vmid):
-        if shown is None and not guest.is_backup_chosen and doubts:
+        if shown is None and not guest.is_backup_chosen and may_be_outdated:
             raise ClusterFailed(
                 f"it may have newer data than {backup.volume}, which the plan has not shown. Check the "
                 f"storages with `pvesm status`. Then `provd host guests {context.host.hostname}` shows "

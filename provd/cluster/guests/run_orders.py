@@ -125,7 +125,7 @@ class OrderQueue:
         waiting = [GuestProgress(job.order.vmid, GuestStage.WAITING, job.order.target) for job in pending]
         await app_state.change(lambda change: guest_progress.put(change.db, operation, *waiting))
         async with trio.open_nursery() as nursery:
-            # A restore that still runs has the first turn on its member.
+            # A restore that still runs has the first turn on its node.
             for job in sorted(pending, key=lambda job: job.order.vmid not in self.interrupted):
                 await nursery.start(self._run_job, job)
         return [f"{job.actions.label}: {job.problem}" for job in pending if job.problem]
@@ -165,7 +165,7 @@ class OrderQueue:
         may_restore = await self._may_restore(job)
         async with self._restore_slot(job, node) if may_restore else self._starts[node].take(job.rank):
             observed = await actions.bring()
-        if not order.starts or observed.found.guest.is_template:
+        if not order.starts or observed.found.guest.is_template or actions.waits_for_consent():
             if order.target:
                 await actions.remove_from_task_list()
             await actions.show(GuestStage.DONE, observed.stored.node, NOT_STARTED)

@@ -42,6 +42,7 @@ class Doubt(Enum):
     NEWER_BACKUP = "Its backup is newer than its replica."
     FULLER_BACKUP = "Its backup has a volume that its replica lacks."
     NEWER_REPLICA = "Its replica is newer than its backup."
+    FULLER_REPLICA = "Its replica has a volume that its backup lacks."
     OWN_DISK = "Its node may still have newer data than its replica."
     UNREAD = "A backup or replica that provd could not read may be newer."
 
@@ -96,6 +97,10 @@ class Ranking:
         if (backup := self.of(Source.BACKUP)) is None:
             return []
         return [doubt for doubt in backup.doubts if doubt is not Doubt.UNREAD or backup.is_old(now)]
+
+    def may_have_newer_data(self, now: datetime) -> bool:
+        """Whether the backup is older than the replica, or is old while other copies cannot be read."""
+        return not {Doubt.NEWER_REPLICA, Doubt.UNREAD}.isdisjoint(self.doubts_against_restore(now))
 
 
 @frozen(kw_only=True)
@@ -192,6 +197,7 @@ def _backup(guest: GuestCondition, *, elsewhere: bool) -> Iterator[RankedSource]
     newer = replica.holds if replica is not None and replica.at > backup.at else frozenset()
     doubts = {
         Doubt.NEWER_REPLICA: not newer.isdisjoint(split.restored),
+        Doubt.FULLER_REPLICA: replica is not None and not replica.holds.isdisjoint(split.lacking),
         Doubt.UNREAD: _has_unread_copies(guest),
     }
     yield RankedSource(

@@ -30,6 +30,8 @@ class GuestRestore:
     """The best one that the plan has found. No older one takes its place."""
     start: bool = False
     """Start it afterwards, unless the backup lacks one of its volumes."""
+    needs_all_data: bool = False
+    """If its backup lacks a volume, it stays off and on the list, and that is no failure."""
     was_off: bool = False
     """It was off on purpose, so it needs no attention after its restore."""
 

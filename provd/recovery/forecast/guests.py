@@ -333,6 +333,7 @@ async def _forecast_guest(
         is_protected=is_true(stored.config.settings.get("protection")),
         way=way,
         backup=backup,
+        needs_older_backup=moment.opens_older_backups,
         volumes=tuple(volumes),
         after=tuple(
             sorted(

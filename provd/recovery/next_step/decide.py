@@ -141,8 +141,8 @@ def _while_down(facts: RecoveryFacts) -> Iterator[NextStep]:
         )
         yield NextStep(StepName.FIND_NODE, message)
     if facts.presence is NodePresence.OFFLINE and facts.needs_rescue and not facts.is_moving:
-        yield NextStep(StepName.RESCUE, f"Rescue the guests of {facts.name}.")
-    yield NextStep(StepName.REPLACE, f"Repair {facts.name}, or replace its disk or machine.")
+        yield NextStep(StepName.RESCUE, f"Rescue the guests of {facts.name}, and their data.")
+    yield NextStep(StepName.REPLACE, f"Bring {facts.name} back.")
 
 
 def _when_back(facts: RecoveryFacts, request: NextStepRequest) -> Iterator[NextStep]:
@@ -156,7 +156,7 @@ def _when_back(facts: RecoveryFacts, request: NextStepRequest) -> Iterator[NextS
     if orders:
         yield NextStep(StepName.GUESTS, f"Bring back {listed(orders)}.", orders=tuple(orders.values()))
     if returning := tuple(vmid for vmid in facts.rescued if vmid not in facts.cannot_return):
-        message = f"Return {counted(returning, 'guest')} to {facts.name}."
+        message = f"Review the return of {counted(returning, 'guest')} to {facts.name}."
         yield NextStep(StepName.RETURN, message, returning=returning)
     if facts.has_unfinished_steps and facts.can_repair and not facts.open_tasks:
         yield NextStep(StepName.REPAIR, f"Repeat the unfinished steps of {facts.name}.")

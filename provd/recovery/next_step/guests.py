@@ -13,7 +13,7 @@ def is_as_before(task: GuestTask) -> bool:
 def why_not_recommended(task: GuestTask, node: str, with_old_volumes: Collection[int]) -> str:
     """Return what the owner has to check before starting or restoring a guest of `node`, if anything."""
     finding = task.finding
-    if set(finding.actions) <= {GuestAction.RESCUE}:
+    if set(finding.actions) <= {GuestAction.RESCUE} and not finding.is_start_blocked:
         return ""
     warnings = []
     if finding.node.lower() != node.lower():

@@ -179,5 +179,16 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
         shown = ShownBackup(newest.volume, int(newest.at.timestamp())) if (newest := guest.backup) else None
         was_off = guest.guest.is_off_on_purpose(stopped) and not facts.request.start_restored
         start = facts.request.start_restored or (facts.request.start_as_before and not was_off)
-        restores.append(GuestRestore(vmid=vmid, backup=backup, shown=shown, start=start, was_off=was_off))
+        # Other guests may wait for a server, so they have to learn that it has not started.
+        needs_all_data = not facts.request.start_restored and not guest.guest.serves
+        restores.append(
+            GuestRestore(
+                vmid=vmid,
+                backup=backup,
+                shown=shown,
+                start=start,
+                was_off=was_off,
+                needs_all_data=needs_all_data,
+            )
+        )
     return restores

@@ -93,7 +93,7 @@ def next_step_of(parts: Parts, host: Host, outage: NodeOutage | None) -> NextSte
             facts,
             presence=NodePresence.OFFLINE if outage.is_confirmed else NodePresence.SILENT,
             has_other_nodes=not outage.is_only_node,
-            needs_rescue=not outage.is_rescued,
+            needs_rescue=not outage.is_rescued or bool(outage.warning),
         )
     elif facts.presence is not NodePresence.ONLINE or not (facts.open_tasks or facts.rescued):
         return None

@@ -85,7 +85,7 @@ class GuestFateView(TypedDict):
     may_have_newer_data: bool
     """Its replica is newer than `backup`, or `backup` is old and provd cannot read all backup storages."""
     warning: str
-    """Why it may have newer data."""
+    """Why another source may be better than its backup."""
     replica: str | None
     """The node on which provd can start it from a replica."""
     only_on_old_system: Sequence[str]
@@ -188,7 +188,7 @@ def _guest_recovery_view(
     """Return the API view of how a guest and each of its volumes would come back in a replacement."""
     guest = recovery.guest
     final = facts.prediction.final_backup(recovery)
-    doubts = rank_sources(guest).doubts_against_restore(now())
+    ranking = rank_sources(guest)
     is_removed = facts.cluster is not None and facts.cluster_node is None
     return {
         "vmid": guest.vmid,
@@ -201,8 +201,8 @@ def _guest_recovery_view(
         "backup": recovery.backup.volume if recovery.backup is not None else None,
         "restorable": facts.prediction.can_restore(recovery) and not final,
         "had_no_backup": recovery.had_no_backup,
-        "may_have_newer_data": bool(doubts),
-        "warning": " ".join(doubt.value for doubt in doubts),
+        "may_have_newer_data": ranking.may_have_newer_data(now()),
+        "warning": " ".join(doubt.value for doubt in ranking.doubts_against_restore(now())),
         "replica": recovery.replica.node if recovery.replica is not None else None,
         "only_on_old_system": facts.prediction.only_on_old_system(recovery),
         "partly_saved": facts.prediction.is_partly_saved(recovery),

@@ -424,3 +424,29 @@ async def test_a_lost_guest_keeps_the_warning_about_its_surviving_disk(tmp_path)
         assert "all guests that could be saved" in result
         _, later = await terminal.run(f"{RECOVER} {GO}")
         assert "pve1 is online. Lost: VM 101 (app)." in later
+
+
+async def test_the_defaults_of_the_browser_bring_back_a_guest_whose_backup_lacks_a_volume(tmp_path):
+    async with after_death(tmp_path, case_with(tmp_path, PHOTOS)) as terminal:
+        world = terminal.site.world
+        host = f"/hosts/{(await terminal.read('host show pve1'))['id']}"
+        request = {"old_system_is_off": True, "start_as_before": True}
+        headers = {"X-Fragment": "form"}
+        form = await world.client.post(f"/api{host}/replace?dry_run=true", json=request, headers=headers)
+        assert re.findall(r'name="restore_guests" value="(\d+)" checked', form.text) == ["100"]
+        assert "no backup or replica of mp0" in form.text
+
+        started = await world.call(
+            "POST", f"/api{host}/replace", request | {"restore_guests": [100]}, expect=202
+        )
+        assert (await world.until_over(started))["outcome"] == "done"
+        answer = await world.call("POST", f"/api{host}/recovery/check", {"accept_missing": True})
+        assert not answer["has_unfinished_steps"]
+        assert 100 not in at_home(terminal)
+        page = (await world.client.get(host)).text
+        assert answer["message"] in page
+        assert re.search(r'class="primary" data-vmid="100"[^>]*>Start without mp0<', page)
+
+        started = await world.call("POST", f"/api{host}/guests", {"guests": answer["orders"]}, expect=202)
+        assert (await world.until_over(started))["outcome"] == "done"
+        assert at_home(terminal) == {100, 101}

@@ -168,6 +168,8 @@ class GuestForecast:
     """The infrastructure guests that have to run first."""
     message: str = ""
     is_expendable: bool = False
+    needs_older_backup: bool = False
+    """Its data is only inside an older backup of its server, which provd does not restore."""
 
     @property
     def label(self) -> str:

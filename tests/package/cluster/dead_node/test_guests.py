@@ -135,7 +135,7 @@ async def test_a_restore_is_doubtful_while_another_backup_storage_cannot_be_read
 
 
 def may_have_newer_data(guest, at):
-    return bool(rank_sources(guest).doubts_against_restore(at))
+    return rank_sources(guest).may_have_newer_data(at)
 
 
 def condition(place, first=None, *, replica=None, backup=None, **more):

@@ -95,6 +95,8 @@ def test_a_guest_gets_its_best_data_and_only_starts_if_it_ran(guest, orders):
         (task(Place.UNKNOWN, replica=OLD_REPLICA), [], "newer data than its replica"),
         (task(backup=BACKUP, unsearched=["pbs"]), [], "could not read may be newer"),
         (task(backup=BACKUP, replica=NEW_PARTIAL_REPLICA), [], "replica is newer"),
+        (task(backup=evolve(BACKUP, holds=BOTH - {"mp0"}), replica=OLD_REPLICA), [], "that its backup lacks"),
+        (task(Place.SHARED, node="pve2", start_obstacles=["No bridge."]), [], "pve1 does not run it"),
     ],
 )
 def test_no_guest_starts_that_may_run_elsewhere_or_have_newer_data(guest, with_old_volumes, warning):
