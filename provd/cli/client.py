@@ -24,7 +24,7 @@ from provd.system.local_socket import SERVICE, socket_path
 from provd.system.small_files import LARGEST_CERTIFICATES, read_file
 
 if TYPE_CHECKING:
-    from provd.system.command_http import HttpServerClient, Response
+    from provd.system.command_http import Response, SyncHttpClient
 
 Json = dict[str, Any]
 """The body of a request, or a file. Responses have the types in `views`."""
@@ -145,17 +145,17 @@ class Client:
         return problem == 0
 
     @cached_property
-    def _http(self) -> "HttpServerClient":
+    def _http(self) -> "SyncHttpClient":
         """Return the HTTP client for the saved login or the local socket.
 
         Raises `Unreachable`, with advice, if the local daemon is not running.
         """
-        from provd.system.command_http import HttpServerClient
+        from provd.system.command_http import SyncHttpClient
 
         if self.login is not None:
             token = self.login["token"]
             headers = {"Authorization": f"Bearer {token}"} if token else {}
-            return HttpServerClient(self.login["url"], headers, self.login["certificate"])
+            return SyncHttpClient(self.login["url"], headers, self.login["certificate"])
         if self.is_offline:
             if self.socket == SERVICE and (reason := service_failure()):
                 raise Unreachable(
@@ -167,7 +167,7 @@ class Client:
             )
         sudo_user = os.environ.get("SUDO_USER")
         headers = {"Sudo-User": quote(sudo_user, safe="@ ")} if sudo_user else {}
-        return HttpServerClient(self.socket, headers)
+        return SyncHttpClient(self.socket, headers)
 
     # --- requests ---
 

@@ -56,7 +56,7 @@ class RecoveryParts:
             preflight=provisioning.preflight,
             old_system=host_os.system_reader,
             old_machines=cluster.old_machines,
-            manual_install=provisioning.manual_install_reader,
+            manual_install_reader=provisioning.manual_install_reader,
         )
         forecaster = Forecaster(replacement_reader, rescue_reader, admin.self_backup.copies)
         return cls(

@@ -72,7 +72,7 @@ class _UnixConnection(HTTPConnection):
         self.sock.connect(str(self._path))
 
 
-class HttpServerClient:
+class SyncHttpClient:
     """A synchronous HTTP client for one server. Each request has its own connection."""
 
     def __init__(self, place: str | Path, headers: Mapping[str, str], certificate: str = "") -> None:

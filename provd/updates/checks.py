@@ -142,7 +142,7 @@ class NodeChecks:
         return (checked if checked.report.blockers else await self._add_reboot_checks(checked)).report
 
     async def preview(self, host_id: HostId) -> GuestPlan | NoPlan:
-        """Return what a reboot for an update would do to the node's guests, or a text why that is unknown.
+        """Return what a reboot for an update would do to the node's guests, or why that is unknown.
 
         It assumes that guests may be restarted and shut down, and changes nothing.
         """

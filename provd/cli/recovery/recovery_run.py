@@ -169,7 +169,7 @@ class Recovery:
     def _outage_start(self) -> tuple[str | None, ...]:
         """Return since when the node is out of the cluster, and since when it does not answer at all."""
         health = self.client.get(self.path, returns=views.HostView)["health"]
-        return (health["since"], health["silent_since"]) if health else (None, None)
+        return (health["since"], health.get("silent_since")) if health else (None, None)
 
     def _was_back(self) -> bool:
         """Whether the node has answered since the last look, which ends the owner's confirmations."""

@@ -212,7 +212,7 @@ class ClusterConnector:
                 with trio.move_on_after(UNDO_SECONDS, shield=True):
                     await grant.undo()
                 cause = str(failure or "the request was interrupted")
-                left = grant.unfinished or ["Nothing of provd is left in the cluster"]
+                left = grant.remaining_access or ["Nothing of provd is left in the cluster"]
                 failure = ClusterFailed(f"the cluster is not connected: {cause}", evidence=left)
                 with trio.move_on_after(WRITE_SECONDS, shield=True):
                     await self._note(Event.CLUSTER_NOT_CONNECTED, str(failure), Level.WARNING)

@@ -107,7 +107,7 @@ class Grant:
                 return await create_token(session, self.user)
 
     @property
-    def unfinished(self) -> list[str]:
+    def remaining_access(self) -> list[str]:
         """Sentences about the user and the SSH key if they may remain, and how to remove them."""
         return [
             *([user_remains(self.user)] if self._may_have_user else []),
@@ -117,7 +117,7 @@ class Grant:
     async def undo(self) -> None:
         """Try to remove the user and the SSH key that `run` has created.
 
-        `unfinished` lists what may remain.
+        `remaining_access` lists what may remain.
         """
         if self._may_have_user:
             self._may_have_user = not await self._remove_user()

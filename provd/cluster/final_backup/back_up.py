@@ -197,7 +197,7 @@ async def _read_unchanged(context: Context, backed_up_guest: BackedUpGuest) -> S
     found = await guest_reader.read_guests(context.ask, "", [backed_up_guest.vmid])
     if [guest.node for guest in found] != [context.node]:
         raise _Changed(f"it is no longer on {context.node}")
-    if changed := sorted({*found[0].config.devices} ^ {*backed_up_guest.uses}):
+    if changed := sorted({*found[0].config.data_locations} ^ {*backed_up_guest.uses}):
         raise _Changed(f"this has changed since the checks: {', '.join(changed)}")
     return found[0]
 

@@ -100,7 +100,7 @@ class BackupPlan:
                 vmid=guest.vmid,
                 kind=guest.kind,
                 name=guest.name,
-                uses=self.places.configs[guest.vmid].devices,
+                uses=self.places.configs[guest.vmid].data_locations,
                 erased=tuple(volume.key for volume in self.saved(guest)),
                 serves=self.places.present_servers.of_guest(guest.vmid),
             )

@@ -38,8 +38,8 @@ async def release(
     `begin` runs in the transaction that takes the lock. `also` is an additional check for the gate. Does
     nothing if the host is no node, or is released already.
     """
-    departure = context.departure
     context = await context.with_password()
+    departure = context.departure
     if departure is None or departure.stage is not Stage.ASKED:
         return
 

@@ -163,7 +163,7 @@ class StopFactsReader:
         return views
 
     async def _answer(self, work: Callable[[], Awaitable[T]]) -> T | NoAnswer:
-        """Run a query within the time limit, and return its result, or a text that says why it has failed."""
+        """Run a query within the time limit, and return its result, or why it has failed."""
         with trio.move_on_after(self.seconds):
             try:
                 return await work()

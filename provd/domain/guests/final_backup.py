@@ -20,7 +20,7 @@ class BackedUpGuest:
     kind: str
     name: str = ""
     uses: tuple[str, ...] = ()
-    """What it uses (`GuestConfig.belongings`), as the checks have judged it."""
+    """What it uses (`GuestConfig.data_locations`), as the checks have judged it."""
     erased: tuple[str, ...] = ()
     """The keys of the volumes that its backup must have. Empty: it needs none."""
     serves: tuple[GuestRole, ...] = ()

@@ -170,7 +170,7 @@ class Migrations:
     inactive: frozenset[tuple[str, str]] = frozenset()
     """Nodes, each with a storage that is configured there but does not work."""
     capacities: Mapping[str, Capacity | NoAnswer] = field(factory=dict)
-    """What each node offers. A text says why that is unknown."""
+    """What each node offers."""
     services: Mapping[int, Affinity] = field(factory=dict)
     """All guests of the cluster that HA manages."""
     last_choice: frozenset[str] = frozenset()

@@ -171,7 +171,7 @@ class RescuePlan:
     """Servers come before their clients."""
     lowers_votes: bool = False
     """The survivor has no quorum until the rescue lowers the expected votes."""
-    needs_confirmation: bool = False
+    needs_off_confirmation: bool = False
     """Only the owner can tell that the old system is off, and the request does not say so."""
     old_data: tuple[OldData, ...] = ()
 

@@ -62,7 +62,7 @@ class Archives:
 
     def room(self) -> int:
         """Return how many bytes a new archive may have, given the limit and provd's free disk space."""
-        return max(0, min(self.limit, int(self._unused_volume() * USABLE)))
+        return max(0, min(self.limit, int(self._free_bytes() * USABLE)))
 
     def of(self, host: Host) -> list[Archive]:
         """Return the archives of a host, newest first. Raises `StoreError`."""
@@ -143,7 +143,7 @@ class Archives:
                         await store.write(partial(archives.remove, archive_id=archive.id))
                 await content.sweep(store, self.seal, archives.trees)
 
-    def _unused_volume(self) -> int:
+    def _free_bytes(self) -> int:
         """Return the free bytes on the disk of the archives, minus `RESERVE`, or 0 if they cannot be read."""
         try:
             return disk_usage(self.path.parent).free - RESERVE
@@ -152,7 +152,7 @@ class Archives:
 
     def _require_space(self) -> None:
         """Raise `StoreError` if the free space on provd's disk is down to `RESERVE`."""
-        if self._unused_volume() <= 0:
+        if self._free_bytes() <= 0:
             raise StoreError(f"the disk of {self.path} has less than {wording.size(RESERVE)} left")
 
     def _verify(self, tree: int, chosen: "_Chosen") -> None:

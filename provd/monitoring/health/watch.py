@@ -75,7 +75,7 @@ class NodeWatch:
     _observing: trio.Lock = field(init=False, factory=trio.Lock)
     _last_status: ClusterStatus | None = field(init=False, default=None)
     visits: SshChecks = field(init=False)
-    infrastructure_guests: InfrastructureRecorder = field(init=False)
+    infrastructure_recorder: InfrastructureRecorder = field(init=False)
     guests: GuestList = field(init=False)
     history: NodeHistory = field(init=False)
     unsaved: str | None = field(init=False, default=None)
@@ -89,7 +89,7 @@ class NodeWatch:
         self.visits = SshChecks(
             self.app_state, self.admin, self._current, self._update, self.monitor.check_soon
         )
-        self.infrastructure_guests = InfrastructureRecorder(
+        self.infrastructure_recorder = InfrastructureRecorder(
             self.app_state, self.connection, self.admin, self.monitor
         )
         self.guests = GuestList(self.app_state, self.connection, self.monitor)
@@ -203,7 +203,7 @@ class NodeWatch:
         if lost != lost_votes(self._current()):
             await self.monitor.observe()
         await self._keep_surveyed()
-        await self.infrastructure_guests.read_now()
+        await self.infrastructure_recorder.read_now()
 
     def _active(self) -> set[int]:
         """Return the IDs of the active operations."""

@@ -61,7 +61,7 @@ class Evidence:
     """What to check on this host. Default: the general advice for the state."""
 
     @property
-    def boot_since(self) -> TimedContact | None:
+    def contact_in_state(self) -> TimedContact | None:
         """The machine's last contact if that came after the host entered its current state, else None."""
         return self.last if self.last is not None and self.last.at > self.since else None
 
@@ -71,8 +71,8 @@ class Evidence:
 
         None if it did not.
         """
-        boot = self.boot_since if self.state is State.INSTALLING else None
-        return boot.at if boot is not None and boot.contact.hop in FIRST_HOPS else None
+        seen = self.contact_in_state if self.state is State.INSTALLING else None
+        return seen.at if seen is not None and seen.contact.hop in FIRST_HOPS else None
 
 
 @frozen
@@ -133,10 +133,10 @@ def _reasons(evidence: Evidence) -> Iterator[LikelyCause]:
 
 def _not_booted(evidence: Evidence) -> Iterator[LikelyCause]:
     """Yield the likely reasons why the machine has not fetched its boot script."""
-    boot = evidence.boot_since
+    seen = evidence.contact_in_state
     last = evidence.last
-    if boot is not None:
-        yield LikelyCause(f"The machine {boot.contact.message}, but did not fetch its boot script.", boot.at)
+    if seen is not None:
+        yield LikelyCause(f"The machine {seen.contact.message}, but did not fetch its boot script.", seen.at)
         return
     if evidence.hears_dhcp and evidence.left_alone:
         yield LikelyCause(
@@ -196,18 +196,18 @@ def _no_installer(evidence: Evidence) -> Iterator[LikelyCause]:
 
 def _not_installed(evidence: Evidence) -> Iterator[LikelyCause]:
     """Yield the likely reasons why the installer has its answer file, but has not reported its end."""
-    boot = evidence.boot_since
+    seen = evidence.contact_in_state
     if evidence.restarted_at is not None:
         yield LikelyCause(
             "The machine booted from the network again before the installer was done: the installer stopped, "
             "or somebody reset the machine. It now boots from its local disk, which may be half written.",
             evidence.restarted_at,
         )
-    elif boot is not None and boot.contact.hop is Hop.FIRST_BOOT_SCRIPT:
+    elif seen is not None and seen.contact.hop is Hop.FIRST_BOOT_SCRIPT:
         yield LikelyCause(
             "The installer fetched the first-boot script and is writing the disk. A slow or failing disk "
             "takes long. Or the installer stopped with an error on the machine's screen.",
-            boot.at,
+            seen.at,
         )
     elif evidence.last is None:
         yield LikelyCause("The machine has sent nothing since provd started. It may be writing its disk.")
@@ -222,13 +222,13 @@ def _not_installed(evidence: Evidence) -> Iterator[LikelyCause]:
 
 def _not_come_up(evidence: Evidence) -> Iterator[LikelyCause]:
     """Yield the likely reasons why the installed system has not reported its first boot."""
-    boot = evidence.boot_since
-    if boot is not None and boot.contact.hop in FIRST_HOPS:
+    seen = evidence.contact_in_state
+    if seen is not None and seen.contact.hop in FIRST_HOPS:
         yield LikelyCause(
             "The machine booted from the network and was sent to its local disk, which does not start. Check "
             "that the disk is in the firmware's boot order. If UEFI stops there, set the host's option "
             "local_boot: sanboot.",
-            boot.at,
+            seen.at,
         )
     else:
         yield LikelyCause(

@@ -46,7 +46,7 @@ class CandidateNode:
     """Why it takes no guest now. It completes a sentence that begins with its name."""
     offer: NodeOffer | NoAnswer
     memory: int | NoAnswer
-    """Its free memory in bytes. Here and in `offer`, a text says why the node did not tell."""
+    """Its free memory in bytes."""
 
 
 @frozen

@@ -185,7 +185,7 @@ class GuestConfig:
                 yield HostPath(key, source, is_program=True)
 
     @property
-    def devices(self) -> tuple[str, ...]:
+    def data_locations(self) -> tuple[str, ...]:
         """The key and name of each volume and path that can have the guest's data, like `mp0 /tank/films`."""
         volumes = (f"{volume.key} {volume.name}" for volume in self.all_volumes() if not volume.is_cdrom)
         return (*volumes, *(f"{path.key} {path.path}" for path in self.paths()))

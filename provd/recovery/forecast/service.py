@@ -240,7 +240,7 @@ class Forecasts:
                 nursery.start_soon(give_way)
                 try:
                     hosts = await self._prepare()
-                    unread = await self.watch.infrastructure_guests.read_now() if hosts else ""
+                    unread = await self.watch.infrastructure_recorder.read_now() if hosts else ""
                     outline = read(homes), read(activity.bounds)[1]
                     for forecast in await self.observe(hosts) if hosts else ():
                         found[forecast.node.lower()] = (

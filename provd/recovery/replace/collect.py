@@ -57,7 +57,7 @@ class ReplacementReader:
     preflight: Preflight
     old_system: SystemReader
     old_machines: OldMachines
-    manual_install: ManualInstallReader
+    manual_install_reader: ManualInstallReader
 
     async def collect(self, host_id: HostId, request: ReplaceRequest) -> ReplacementFacts:
         """Read the facts for replacing a host, including its guests and what the last forecast saw of them.
@@ -129,7 +129,7 @@ class ReplacementReader:
         times = {saved.id: at for at, saved in dated}
         old_nics = [Link(name, Mac(mac)) for mac, name in network.nic_names(old).items()] if old else []
         if (
-            target := await self.manual_install.read(request.manual_install)
+            target := await self.manual_install_reader.read(request.manual_install)
             if request.manual_install
             else None
         ) is None:
@@ -145,7 +145,7 @@ class ReplacementReader:
         choice = choose_address(host, old, backup, facts.cluster_node)
         new_host = self._new_host(choice.given_to(host), request, old)
         if target is not None:
-            target = self.manual_install.for_host(target, new_host)
+            target = self.manual_install_reader.for_host(target, new_host)
             new_host = evolve(target.system.given_to(new_host), mac=(candidate or host).mac)
         newcomer = self._as_newcomer(
             evolve(facts, addressing=evolve(facts.addressing, address_choice=choice)),

@@ -60,7 +60,9 @@ class ReplaceStarter:
         stopped = self.app_state.store.read(lambda db: node_readings.stopped_guests(db, facts.host.hostname))
         options = options_of(report, facts, _restores(facts, stopped), stopped)
         await self._end_inspection(facts, by)
-        async with with_temporary_key(self.reader.manual_install, request.manual_install, options) as ready:
+        async with with_temporary_key(
+            self.reader.manual_install_reader, request.manual_install, options
+        ) as ready:
             operation = await self.operations.start(host_id, Kind.REPLACE, by, ready)
             if request.cluster_password is not None:
                 self.passwords.give(operation.id, request.cluster_password)

@@ -203,14 +203,14 @@ class RescueReader:
         places = [place for place in offers.migrations.room if place[0] in nodes]
         answers = list(zip(places, await each(free, places), strict=True))
         room = {place: usable(answer) for place, answer in answers if isinstance(answer, int)}
-        cluster_nodes = evolve(
+        migrations = evolve(
             offers.migrations,
             capacities=capacities,
             room=room,
             inactive=frozenset(places).difference(room),
             shared=frozenset(name for name, storage in reader.storages.items() if storage.is_shared),
         )
-        return evolve(offers, migrations=cluster_nodes, unread={**offers.unread, **_unread(answers)})
+        return evolve(offers, migrations=migrations, unread={**offers.unread, **_unread(answers)})
 
 
 async def _with_reversed_job(admin: ClusterAdmin, view: ClusterObservation, node: str) -> set[int]:

@@ -82,7 +82,7 @@ def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
     if old_data and not (plan.accepted() or plan.lowers_votes):
         return plan  # No guest moves or starts, so the old system may run.
     return evolve(
-        plan, checks=(dead, *plan.checks), needs_confirmation=dead.blocks and not facts.life.answers
+        plan, checks=(dead, *plan.checks), needs_off_confirmation=dead.blocks and not facts.life.answers
     )
 
 

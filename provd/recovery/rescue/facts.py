@@ -58,7 +58,6 @@ class RescueFacts:
     node: str
     at: datetime
     cluster: Cluster | NoAnswer
-    """The cluster, or a text that says why provd could not read it."""
     down_since: datetime | None = None
     """When the node last ran. None if that is unknown, or no guest waits for a backup server."""
     life: SignsOfLife = field(factory=SignsOfLife)

@@ -103,7 +103,7 @@ def step_lines(db: Db, operation: Operation) -> Iterator[str]:
         yield _row("profile", step.outcome or "not started", step.title, step.detail)
 
 
-def boot_tracker(db: Db, operation: Operation, expected: tuple[Hop, ...] | None) -> Iterator[str]:
+def boot_progress(db: Db, operation: Operation, expected: tuple[Hop, ...] | None) -> Iterator[str]:
     """Yield a report line for each boot step that the operation has seen or, after a failure, has missed.
 
     The steps come from the log, so that it is the boot of this operation. `expected` is None if the expected

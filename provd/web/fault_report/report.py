@@ -136,7 +136,7 @@ def _operation_sections(sources: ReportSources, db: Db, operation: Operation) ->
     expected = sources.daemon.expected_hops if isinstance(sources.daemon, Daemon) else None
     yield section("Operation", lambda: about.outcome(db, operation))
     yield section("Steps", lambda: about.step_lines(db, operation))
-    yield section("Boot progress", lambda: about.boot_tracker(db, operation, expected))
+    yield section("Boot progress", lambda: about.boot_progress(db, operation, expected))
     yield section("Boot requests since provd started", contacts)
     yield section("Hardware", lambda: about.machine(db, operation))
     yield section("Log of the operation", lambda: about.log(db, operation))

@@ -3,7 +3,7 @@
 import re
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from typing import Annotated, TypedDict
+from typing import Annotated, NotRequired, TypedDict
 
 from quart import Blueprint, Response, g
 
@@ -29,8 +29,8 @@ class FieldChangeView(TypedDict):
 class HostChangeView(TypedDict):
     hostname: str
     is_new: bool
-    fields: Sequence[FieldChangeView]
-    problem: str
+    fields: NotRequired[Sequence[FieldChangeView]]
+    problem: NotRequired[str]
     """Why it is not possible."""
 
 

@@ -115,9 +115,9 @@ class DownloadView(TypedDict):
 
 def blueprint(app_state: AppState, boot_tracker: BootTracker, recorder: PacketRecorder) -> Blueprint:
     """Return the API routes for the steps of a host's PXE boot and for the packet captures."""
-    contact_lists = Blueprint("trail", __name__, url_prefix="/api")
+    routes = Blueprint("trail", __name__, url_prefix="/api")
 
-    @contact_lists.get("/hosts/<id:host_id>/trail")
+    @routes.get("/hosts/<id:host_id>/trail")
     @endpoint
     async def show_trail(host_id: HostId) -> TrailView:
         """Show the steps of a host's last PXE boot."""
@@ -125,20 +125,20 @@ def blueprint(app_state: AppState, boot_tracker: BootTracker, recorder: PacketRe
         attempt = app_state.store.read(lambda db: last_attempt(db, host.id))
         return boot_progress_view(host, boot_tracker, recorder, attempt)
 
-    @contact_lists.get("/hosts/<id:host_id>/packets.pcap")
+    @routes.get("/hosts/<id:host_id>/packets.pcap")
     @endpoint
     async def download_host_packets(host_id: HostId) -> Annotated[Response, Media(CAPTURE)]:
         """Download the last packets of a host."""
         host = app_state.host(host_id)
         return _pcap_response(recorder, host.mac, host.hostname)
 
-    @contact_lists.get("/sightings/<mac>/packets.pcap")
+    @routes.get("/sightings/<mac>/packets.pcap")
     @endpoint
     async def download_sighting_packets(mac: Mac) -> Annotated[Response, Media(CAPTURE)]:
         """Download the last packets of a discovered machine."""
         return _pcap_response(recorder, mac, str(mac).replace(":", "-"))
 
-    return contact_lists
+    return routes
 
 
 def boot_progress_view(

@@ -95,7 +95,7 @@ def _from_forecast(row: OutageRow, guest: GuestForecast, at: datetime) -> Outage
 
 def obstacles(plan: RescuePlan) -> list[Check]:
     """Return the checks that block the rescue, apart from the two confirmations for which its dialog asks."""
-    asked = {OLD_SYSTEM: plan.needs_confirmation, QUORUM: plan.lowers_votes}
+    asked = {OLD_SYSTEM: plan.needs_off_confirmation, QUORUM: plan.lowers_votes}
     return [check for check in plan.checks if check.blocks and not asked.get(check.name)]
 
 

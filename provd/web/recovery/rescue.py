@@ -127,7 +127,7 @@ def rescue_view(plan: RescuePlan) -> RescueView:
         "message": _conclusion(plan),
         "checks": [preflight_check_view(check) for check in plan.checks],
         "guests": [_guest_view(guest, plan) for guest in plan.guests],
-        "needs_word": plan.needs_confirmation,
+        "needs_word": plan.needs_off_confirmation,
         "needs_lower_votes": plan.lowers_votes,
         "old_data": [
             {

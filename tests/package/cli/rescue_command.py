@@ -35,7 +35,12 @@ def run(guests, *words, lowers_votes=False):
             return {"id": 1, "kind": "guests", "hostname": "pve2"}
         may = request.old_system_is_off and request.lower_expected_votes >= lowers_votes
         checks = () if may else (impossible("old system", "It may run."),)
-        facts = {"checks": checks, "guests": guests, "needs_confirmation": True, "lowers_votes": lowers_votes}
+        facts = {
+            "checks": checks,
+            "guests": guests,
+            "needs_off_confirmation": True,
+            "lowers_votes": lowers_votes,
+        }
         return rescue_view(RescuePlan(node="pve2", at=AT, request=request, **facts))
 
     try:

@@ -2,7 +2,7 @@
 REVISION`.
 
 The release runs from an export, with its own simulated lab and its own `scenarios.py`.
-The result is in `releases/VERSION`.
+So it records releases from 0.9.0 on. The result is in `releases/VERSION`.
 A record is never replaced. If two releases have the same version, `--name VERSION+COMMIT` keeps both.
 """
 

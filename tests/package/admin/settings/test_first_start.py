@@ -19,7 +19,7 @@ async def test_dhcp_begins_after_the_confirmation(tmp_path):
     empty.write_text("{}")
     environ = {
         **os.environ,
-        "PYTHONPATH": str(Path(interfaces.__file__).parents[2]),
+        "PYTHONPATH": str(Path(interfaces.__file__).parents[3]),
         "PROVD_CONFIG": str(empty),
         "STATE_DIRECTORY": str(tmp_path / "state"),
         "RUNTIME_DIRECTORY": str(tmp_path / "run"),

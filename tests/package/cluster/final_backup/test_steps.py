@@ -33,7 +33,7 @@ from support.fake_root import FakeRoot
 VOLUME = "local-lvm:vm-100-disk-0"
 CONFIG = GuestConfig.parse(f"rootfs: {VOLUME}")
 GUEST = StoredGuest(vmid=100, kind="lxc", node="pve3", config=CONFIG, checksum="")
-PLANNED = BackedUpGuest(vmid=100, kind="lxc", erased=("rootfs",), uses=CONFIG.devices)
+PLANNED = BackedUpGuest(vmid=100, kind="lxc", erased=("rootfs",), uses=CONFIG.data_locations)
 
 
 @pytest.fixture

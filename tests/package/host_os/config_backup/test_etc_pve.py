@@ -181,7 +181,7 @@ def test_backups_on_the_system_disk_have_died_with_it(storages, coverage):
     saved = ClusterFiles(entries({"corosync.conf": "name: pve1\n", STORAGE: storages, **guest}))
     dead = DeadNode(SystemFiles({"provd/mounts": Entry.of("/ /dev/mapper/pve-root\n")}))
     [found] = saved_recoveries(saved, "pve1", dead, datetime.now(UTC), InfrastructureGuests())
-    assert found.coverage == coverage
+    assert found.recovery_option == coverage
 
 
 def test_a_mount_point_from_run_is_on_no_disk():
@@ -192,18 +192,23 @@ def test_a_mount_point_from_run_is_on_no_disk():
     assert found.guest.backup_lacks == ()
 
 
-@pytest.mark.parametrize("name", ["web", "later"])
-def test_the_last_forecast_names_the_backup_of_the_same_guest(name):
+@pytest.mark.parametrize(
+    ("name", "needs_older_backup", "counts"),
+    [("web", False, True), ("later", False, False), ("web", True, False)],
+)
+def test_the_last_forecast_names_the_backup_of_the_same_guest(name, needs_older_backup, counts):
     guest = {"nodes/pve1/lxc/100.conf": f"hostname: {name}\nrootfs: local:100/vm-100-disk-0.raw\n"}
     files = {"corosync.conf": "name: pve1\n", STORAGE: "nfs: nas\n\tcontent backup\n", **guest}
-    scenario = Scenario(failure=Failure.MACHINE, guests=(job_lab.guest(Origin.BACKUP, identity="web"),))
+    foreseen = job_lab.guest(Origin.BACKUP, identity="web", needs_older_backup=needs_older_backup)
+    scenario = Scenario(failure=Failure.MACHINE, guests=(foreseen,))
     seen = NodeForecast(node="pve1", at=datetime.now(UTC), scenarios=(scenario,))
     saved = ClusterFiles(entries(files))
     at = seen.at + job_lab.DAY
     [found] = saved_recoveries(saved, "pve1", DeadNode(SystemFiles({})), at, InfrastructureGuests())
     found = with_last_forecast(found, [seen], at)
-    assert found.coverage == "unknown"
-    assert ("24 h ago saw the backup nas:backup/b, now 33 h old" in found.message) is (name == "web")
+    assert found.recovery_option == "unknown"
+    assert ("24 h ago saw the backup nas:backup/b, now 33 h old" in found.message) is counts
+    assert bool(found.seen_in_backup) is counts
 
 
 def test_the_service_of_a_former_provd_is_not_enabled_again():

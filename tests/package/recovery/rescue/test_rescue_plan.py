@@ -327,7 +327,7 @@ def test_a_pair_shows_its_plan_before_either_consent():
     found = facts(guest(100, ON_NAS), cluster=evolve(cluster(3, 3).without_node("pve2"), quorate=False))
     plan = decide(found, RescueRequest())
     assert plan.is_blocked is True
-    assert plan.needs_confirmation is True
+    assert plan.needs_off_confirmation is True
     assert plan.lowers_votes is True
     assert plan.guests[0].target == "pve1"
     plan = decide(evolve(found, guests=()), RescueRequest(old_system_is_off=True, lower_expected_votes=True))
@@ -347,7 +347,7 @@ def test_a_pair_shows_its_plan_before_either_consent():
 def test_no_word_helps_without_a_dead_node_and_a_survivor(change):
     plan = decide(facts(**change), RescueRequest(old_system_is_off=True))
     assert plan.is_blocked is True
-    assert plan.needs_confirmation is False
+    assert plan.needs_off_confirmation is False
 
 
 @pytest.mark.parametrize(

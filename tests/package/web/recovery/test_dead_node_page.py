@@ -110,7 +110,7 @@ PLAN = RescuePlan(
     at=AT,
     request=RescueRequest(),
     checks=(impossible("old system", "It may run."),),
-    needs_confirmation=True,
+    needs_off_confirmation=True,
     guests=(
         planned(3, Source.BACKUP, backup="nas:a", data_at=AT - timedelta(hours=9), losses=(Loss("mp0", ""),)),
         planned(2, after=(3,)),
@@ -134,7 +134,7 @@ def test_the_action_of_a_row_brings_its_servers_along():
 
 
 def test_no_row_has_an_action_if_no_consent_would_help():
-    assert {row.action for row in planned_rows(evolve(PLAN, needs_confirmation=False), ())} == {""}
+    assert {row.action for row in planned_rows(evolve(PLAN, needs_off_confirmation=False), ())} == {""}
 
 
 @pytest.mark.parametrize("was_off", [False, True])
