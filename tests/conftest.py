@@ -29,8 +29,7 @@ settings.load_profile("untimed")
 
 @pytest.fixture(scope="session", autouse=True)
 def quick_databases() -> Iterator[None]:
-    """Each process migrates one new database and copies it for the others: migrating takes longer than most
-    tests."""
+    """Migrate one new database per process and copy it for the rest: migrating is slower than most tests."""
     migrate = database.migrate
     steps = database.migrations()
     with (

@@ -105,7 +105,7 @@ class Lab:
 
     @property
     def programs(self) -> Path:
-        """For provd's PATH."""
+        """The directory of programs for provd's PATH."""
         return self.directory / "programs"
 
     @property

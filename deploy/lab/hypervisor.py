@@ -37,7 +37,7 @@ class Hypervisor:
     started: list[Machine] = field(init=False, factory=list)
 
     async def serve(self) -> None:
-        """Until cancelled."""
+        """Start and stop simulated machines to match the guests that boot, until cancelled."""
         running: dict[tuple[int, str], trio.CancelScope] = {}
         seen = None
         async with trio.open_nursery() as nursery:

@@ -254,9 +254,7 @@ def error_message(error: Exception) -> str:
 
 
 def _run(arguments: Sequence[str]) -> int:
-    """Run the command through click, print click's errors and the checks that did not pass, and return the
-    exit code.
-    """
+    """Run the command via click, print its errors and checks that did not pass, and return the exit code."""
     try:
         code = provd.main(list(arguments), prog_name="provd", standalone_mode=False)
         return code if isinstance(code, int) else 0

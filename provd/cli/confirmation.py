@@ -78,7 +78,6 @@ def _without_lists(check: views.PreflightCheckView, report: views.PreflightView)
 
 
 def _is_routine(check: views.PreflightCheckView) -> bool:
-    """Whether a check is marked as routine, so that it is only counted and not printed."""
     return bool(check.get("routine"))
 
 
@@ -92,9 +91,7 @@ def losses(dry_runs: Sequence[DryRun]) -> dict[str, list[str]]:
     reports = _as_preflights(dry_runs)
 
     def lines(key: Literal["changes", "archived", "lost"]) -> list[str]:
-        """Return the entries of one list of all restore previews, each once, with the hosts that it applies
-        to.
-        """
+        """Return the entries of one list of all restore previews, each once, with the hosts it applies to."""
         hosts_of: dict[str, dict[str, None]] = {}
         for report in reports:
             forecast = report.get("forecast")

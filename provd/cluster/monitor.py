@@ -439,5 +439,4 @@ def node_views(survey: Survey) -> list[MemberView]:
 
 
 def _count(things: Sequence[object] | None) -> int | None:
-    """Return the length of the sequence, or None if it is None."""
     return len(things) if things is not None else None

@@ -32,9 +32,7 @@ class NotifyTarget:
     """The topics that the target gets. Not set: all."""
 
     def validation_errors(self) -> Iterator[Problem]:
-        """Yield the key and reason for options that conflict: a webhook with a URL, or a secret without a
-        webhook.
-        """
+        """Yield the key and reason for conflicting options: a webhook with a URL, or a secret without one."""
         if self.webhook is not None and (self.url or self.url_file):
             yield ("webhook",), "and url cannot be combined: use two targets"
         if self.webhook is None and (self.secret or self.secret_file):

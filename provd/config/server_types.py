@@ -259,9 +259,7 @@ class ServerTypes:
         return kernel_workarounds.merged(host.needs.kernel_arguments, configured)
 
     def is_standalone(self, host: Host) -> bool:
-        """Whether the host joins no cluster, by its options or its product, and is ready after the
-        installation.
-        """
+        """Whether the host joins no cluster, by its options or its product, and is ready once installed."""
         return host.options.cluster is Membership.NONE or self.product_of(host) is not Product.PVE
 
     def reload(self) -> bool:

@@ -68,8 +68,7 @@ def with_plain_spaces(text: str) -> str:
 
 
 class LimitedLoader(yaml.SafeLoader):
-    """A YAML loader that resolves `<<`, and refuses tags, deep nesting, and aliases that make a small file
-    huge.
+    """YAML loader that resolves `<<` but refuses tags, deep nesting and aliases that make a small file huge.
 
     It does not use libyaml's loader, which recurses in C, so that deep nesting crashes it.
     """

@@ -33,9 +33,7 @@ def typed(value: object, kind: Any) -> object:
 
 
 def convert(value: object, kinds: Kinds) -> object:
-    """Convert text to an integer or boolean where one of the types `kinds` expects it, also in dicts and
-    lists.
-    """
+    """Convert text to an integer or boolean where a type in `kinds` expects it, also in dicts and lists."""
     match value:
         case dict():
             fields = field_kinds(kinds)

@@ -13,7 +13,6 @@ Problem = tuple[tuple[str | int, ...], str]
 
 
 def _texts(texts: Iterable[str]) -> tuple[str, ...]:
-    """Convert the texts to a tuple."""
     return tuple(texts)
 
 

@@ -72,9 +72,7 @@ class ClusterAccess:
 
     @property
     def section(self) -> ProxmoxSection:
-        """The `proxmox` settings, with the address and fingerprint of a created or connected cluster if there
-        is one.
-        """
+        """The `proxmox` settings, with the address and fingerprint of any created or connected cluster."""
         created = self._created()
         return created.section if created is not None else self._config.proxmox
 

@@ -130,8 +130,7 @@ class ClusterAdmin:
     async def overview(
         self, avoid: Collection[str] = ()
     ) -> tuple[Cluster, Sequence[Guest], Sequence[HaService], Sequence[ReplicationJob]]:
-        """Read the cluster, its guests, HA services and replication jobs through one node that is not in
-        `avoid`.
+        """Read the cluster, its guests, HA services and replication jobs through one node not in `avoid`.
 
         One node serves all, because without quorum each search for a node also waits for the dead ones.
         """
@@ -174,9 +173,7 @@ class ClusterAdmin:
         self._connection.certificates.has_joined(str(address))
 
     def node_to_avoid(self, name: str) -> str:
-        """Return the node that must not be asked about `name`: that node itself, or none if it is the only
-        one.
-        """
+        """Return the node that must not be asked about `name`: itself, or none if it is the only one."""
         return name if len(self._connection.known.listed_last()) > 1 else ""
 
     async def fencing(self, name: str) -> Fencing:
@@ -201,9 +198,7 @@ class ClusterAdmin:
         return await read_storages(await self._reader(password))
 
     async def versions(self, name: str, password: Secret | None, *, avoid: str) -> Versions:
-        """Return the versions of the Proxmox VE packages on the node `name`, read through a node other than
-        `avoid`.
-        """
+        """Return the Proxmox VE package versions on node `name`, read through a node other than `avoid`."""
         return await read_versions(await self._reader(password, avoid), name)
 
     async def replication_jobs(self, password: Secret | None, *, avoid: str) -> Sequence[ReplicationJob]:
@@ -450,6 +445,5 @@ async def _cluster_of(reached: Reached) -> Cluster:
 
 
 def _refused(node: str, what: str, done: Completed) -> ClusterFailed:
-    """Return the error for a command that has failed on a node, with its output and exit status."""
     output = one_line(done.stderr.strip() or done.stdout.strip() or "no output")
     return ClusterFailed(f"{what} failed on {node}: {output} (exit status {done.exit_status})")

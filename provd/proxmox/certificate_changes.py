@@ -46,9 +46,7 @@ class CertificateChanges:
         self._joined[address] = now()
 
     def explain(self, candidate: ApiEndpoint, exc: CertificateChanged) -> ClusterFailed:
-        """Return the error for a node with an unexpected certificate, with advice if it is the configured
-        node.
-        """
+        """Return the error for a node's unexpected certificate, with advice for the configured node."""
         if not candidate.configured:
             return exc
         if self._access.created is None:

@@ -124,16 +124,13 @@ class ClusterConnection:
 
     @property
     def confirmed_section(self) -> ProxmoxSection:
-        """The `proxmox` settings with the certificate that the cluster has last listed for the configured
-        node.
-        """
+        """The `proxmox` settings with the certificate the cluster last listed for the configured node."""
         section = self.section
         known = (node.fingerprint for node in self.remembered() if node.address == str(section.existing_node))
         return evolve(section, join_fingerprint=next(known, section.join_fingerprint))
 
     async def api_client(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> ApiClient:
-        """Return a logged-in API client for an online node that is not in `avoid`, if possible one with
-        quorum.
+        """Return a logged-in API client for an online node not in `avoid`, if possible one with quorum.
 
         Logs in as root@pam with `password` or the configured one, else with the read-only token: a node that
         provd rebuilt has another root password. Raises `ClusterFailed` with the errors of all nodes, or
@@ -158,9 +155,7 @@ class ClusterConnection:
         return Reached(found.api, await self._status(found.api))  # Trying the others took time.
 
     async def reach_again(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> Reached:
-        """Connect to a node like `reach`, but skip the certificates if the status is still that of a recent
-        search.
-        """
+        """Connect to a node like `reach`, but skip the certificates if the status matches a recent search."""
         recent = self._recent(password, avoid)
         return await self.reach(password, avoid=avoid, before=recent.status if recent is not None else None)
 
@@ -252,9 +247,7 @@ class ClusterConnection:
         return await once_per_dry_run(question, read)
 
     async def _survey(self, reached: Reached, earlier: Survey | None, *, node_details: bool) -> Survey:
-        """Survey the cluster through this node, look for provd's own guest, and store the guests if there is
-        quorum.
-        """
+        """Survey the cluster via this node, look for provd's own guest, and store the guests if quorate."""
         found = await survey(
             reached.api, reached.status, reached.fingerprints, earlier, node_details=node_details
         )
@@ -274,7 +267,6 @@ class ClusterConnection:
         return self._store.read_cached(paused_replication.by_guest)
 
     async def _remember_guests(self, listed: Sequence[Guest]) -> None:
-        """Update the stored list of guests with those that the cluster has listed, if that changes it."""
         guests = self._store.read(lambda db: known_guests.after(db, listed))
         if guests != self._store.read(known_guests.everyone):
             await self._store.write(lambda db: known_guests.remember(db, guests))
@@ -453,7 +445,6 @@ class ClusterConnection:
 
 
 def _is_in_quorate_cluster(status: ClusterStatus) -> bool:
-    """Whether the node that reported this status is in a cluster and has quorum."""
     return status.is_of_cluster and status.quorate
 
 

@@ -128,9 +128,7 @@ class KnownNodes:
     async def remember(
         self, candidate: ApiEndpoint, api: ApiClient, status: ClusterStatus, fingerprints: dict[str, str]
     ) -> None:
-        """Store the nodes, addresses and certificates that `candidate` has reported, and forget nodes that
-        are gone.
-        """
+        """Store the nodes, addresses and certificates that `candidate` reported, and forget removed nodes."""
         known = {node.name.lower(): node for node in self.remembered()}
         ours = str(self._access.section.existing_node)
         configured = next((name for name, node in known.items() if node.address == ours), "")
@@ -207,8 +205,7 @@ class KnownNodes:
         return {node.fingerprint for node in seen} - known if asked.fingerprint in known else set()
 
     def _new_identity(self, seen: Sequence[KnownNode], served_by: ApiClient) -> KnownNode | None:
-        """Return the node that is to identify a created or connected cluster, if the former one has changed
-        or left.
+        """Return the node to identify a created or connected cluster, if the former one has changed or left.
 
         Returns None otherwise. For other clusters, the administrator has to change the configuration.
         """

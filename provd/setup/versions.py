@@ -43,9 +43,7 @@ class Versions:
 
     @property
     def running(self) -> int | None:
-        """Return the number of the version that this process runs from, or None if pip has installed it
-        elsewhere.
-        """
+        """Return the version number that this process runs from, or None if pip installed it elsewhere."""
         directory = Path(sys.prefix).resolve().parent
         is_version = directory.parent == self._home.resolve() and directory.name.isdecimal()
         return int(directory.name) if is_version else None
@@ -89,8 +87,7 @@ class Versions:
         return number
 
     def _versions_in(self, directory: str, names: list[str]) -> list[str]:
-        """Return the names that `copytree` must skip: the versions and `current`, if `directory` is
-        /opt/provd.
+        """Return the names that `copytree` skips: the versions and `current`, if `directory` is /opt/provd.
 
         This is for an environment that was created in /opt/provd itself.
         """

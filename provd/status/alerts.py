@@ -102,9 +102,7 @@ def as_check(alert: Alert) -> Check:
 
 
 def _of_hosts(parts: Parts) -> Iterator[Finding]:
-    """Yield the alerts about hosts: an operation that waits or has failed, unfinished steps, and guests that
-    do not run.
-    """
+    """Yield alerts about hosts: a waiting or failed operation, unfinished steps, and guests not running."""
     active = {operation.host_id: operation for operation in parts.store.read_cached(operations.active)}
     waiting = parts.store.read_cached(guest_orders.counts)
     for stored in parts.store.read_cached(hosts.everyone):

@@ -180,8 +180,9 @@ class AppState:
             log.warning("activity row dropped, because the database is unavailable: %s", new_activity.message)
 
     def _operation_on(self, host_id: HostId) -> OperationId | None:
-        """Return the id of the host's active operation, or None if it has none or the database is
-        unavailable. It is looked up at once, because it may change before the row is written.
+        """Return the host's active operation ID, or None if it has none or the database is unavailable.
+
+        It is looked up at once, because it may change before the row is written.
         """
         with suppress(StoreUnavailable):
             if (holder := self.store.read(lambda db: operations.active_on(db, host_id))) is not None:

@@ -111,9 +111,7 @@ class SyncHttpClient:
             yield Response(response)
 
     def _connection(self) -> tuple[HTTPConnection, str]:
-        """Return a new, unopened connection to the socket or URL, and the path below which a proxy serves
-        provd.
-        """
+        """Return an unopened connection to the socket or URL, and provd's path prefix behind a proxy."""
         if isinstance(self._place, Path):
             return _UnixConnection(self._place), ""
         url = urlsplit(self._place)
@@ -127,9 +125,7 @@ class SyncHttpClient:
 
 
 def _tls_context(certificate: str) -> ssl.SSLContext:
-    """Return a TLS client context that trusts only this PEM certificate, or the system's authorities if it is
-    empty.
-    """
+    """Return a TLS client context that trusts only this PEM certificate, or the system's CAs if empty."""
     if not certificate:
         return ssl.create_default_context()
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

@@ -173,9 +173,7 @@ def pinned_context(fingerprint: str) -> ssl.SSLContext:
 
     class Pinned(ssl.SSLObject):
         def do_handshake(self) -> None:
-            """Make the TLS handshake, then raise `CertificateMismatch` unless the fingerprint is the expected
-            one.
-            """
+            """Make the TLS handshake, then raise `CertificateMismatch` unless the fingerprint matches."""
             super().do_handshake()
             leaf = self.getpeercert(binary_form=True) or b""
             actual = with_colons(hashlib.sha256(leaf).hexdigest())

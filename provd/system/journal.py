@@ -116,9 +116,7 @@ def set_up(stream: TextIO, environ: Mapping[str, str]) -> None:
 def choose_handler(
     stream: TextIO, environ: Mapping[str, str], journal: Path = JOURNAL_SOCKET
 ) -> logging.Handler:
-    """Return a `JournalHandler` if `stream` is connected to the journal ($JOURNAL_STREAM), else one for
-    lines.
-    """
+    """Return a `JournalHandler` if `stream` goes to the journal ($JOURNAL_STREAM), else one for lines."""
     lines = logging.StreamHandler(stream)
     lines.setFormatter(TerminalFormatter("NO_COLOR" not in environ) if stream.isatty() else LineFormatter())
     with suppress(OSError):  # no file descriptor, or the journal is unavailable

@@ -30,9 +30,7 @@ def hides_nics() -> bool:
 
 
 def gateway_macs() -> dict[str, str]:
-    """Return the MAC addresses of this machine's IPv4 gateways by IP address, as far as the ARP table has
-    them.
-    """
+    """Return the MAC addresses of this machine's IPv4 gateways by IP address, if the ARP table has them."""
     try:
         routes, neighbours = (
             [row.split() for row in (PROC_NET / name).read_text().splitlines()[1:]]

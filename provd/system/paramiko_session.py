@@ -164,8 +164,7 @@ class ParamikoSession(Session):
         return await self.in_thread(lambda: self.authenticate(user, key))
 
     def start(self, command: str, stdin: bytes) -> "paramiko.Channel":
-        """Start a command in a new channel, send all its input, and return the channel for non-blocking
-        reads.
+        """Run a command in a new channel, send all its input, and return the channel for non-blocking reads.
 
         This blocks: call it in a worker thread. Input above the host's window (2 MiB) blocks until it is
         read.
@@ -204,8 +203,7 @@ class ParamikoSession(Session):
         return bytes(stdout), bytes(stderr)
 
     def handshake_with_pinned_types(self, pinned: Collection[HostKey]) -> HostKey:
-        """Make the handshake with only the types of the pinned keys, and return the host's key without
-        comparing it.
+        """Make the handshake with only the pinned key types, and return the host's key without comparing it.
 
         This blocks: call it in a worker thread. Raises `HostKeyMismatch` if the host has no pinned type.
         """
@@ -338,8 +336,7 @@ class ChannelOutput:
         return Completed(status, "", self._stderr.decode(errors="replace"))
 
     def _receive(self) -> bytes:
-        """Block until the next piece of stdout arrives, and skip what the login shell printed before the
-        command.
+        """Block until the next stdout chunk arrives; skip what the login shell printed before the command.
 
         Meanwhile it sends input and collects stderr. The result is empty at the end of the output.
         """

@@ -32,8 +32,7 @@ def local_zone_name(at: datetime) -> str | None:
 
 
 def _candidates() -> Iterator[str]:
-    """Yield zone names to try for this machine: from $TZ and /etc/localtime, UTC, then all, with Europe
-    first.
+    """Yield zone names to try for this machine: from $TZ and /etc/localtime, UTC, then all, Europe first.
 
     The machine may have a copy of the zone's file, or a name that newer systems have dropped.
     """

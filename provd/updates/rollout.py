@@ -521,5 +521,4 @@ def _restarts_left(db: Db, rollout: Rollout) -> list[str]:
 
 
 def _note(change: Change, event: Event, message: str, level: Level = Level.INFO) -> None:
-    """Add a line that belongs to no host to the activity log."""
     change.note(NewActivity(event=event, message=message, level=level))

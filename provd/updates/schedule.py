@@ -355,5 +355,4 @@ def _unknown_zone(schedule: Schedule) -> str:
 
 
 def _note_change(change: Change, message: str) -> None:
-    """Add a line about a change of the schedule to the activity log."""
     change.note(NewActivity(event=Event.CLUSTER_SCHEDULE_CHANGED, message=message))

@@ -1,5 +1,4 @@
-"""Measures provd's own time for a rescue: `python tests/benchmarks/rescue.py [GUESTS...]`, by default 5 and
-50.
+"""Measures provd's own time for a rescue: `python tests/benchmarks/rescue.py [GUESTS...]`, default 5 and 50.
 
 A simulated node dies, and its containers are restored on two others. Those restores copy no data. The times
 still include the programs of the simulated nodes, which run on the same machine. The processor time is that

@@ -1,5 +1,4 @@
-"""Measures provd under anonymous requests: `python tests/benchmarks/unknown_clients.py [--minutes 5] [--rate
-10000]`.
+"""Benchmarks anonymous requests: `python tests/benchmarks/unknown_clients.py [--minutes 5] [--rate 10000]`.
 
 Strangers send requests of every kind from many addresses. Meanwhile an operator loads the dashboard, and
 hosts are rebuilt. The results are ratios to the same daemon before the attack.

@@ -20,7 +20,10 @@ def run(directory, *command, programs=(), **environ):
 
 
 def create_container(directory, node, package, *options, **other_programs):
-    """On a node of the architecture `node`. By default, apt fails in the new container."""
+    """Run deploy/proxmox-container on a fake node of the architecture `node`.
+
+    By default, apt fails in the new container.
+    """
     (directory / "provd.deb").touch()
     templates = ("12.12-1_amd64", "13.1-2_amd64", "13.6-1_amd64", "13.6-1_arm64")
     index = "\n".join(f"system debian-{name[:2]}-standard_{name}.tar.zst" for name in templates)

@@ -36,7 +36,7 @@ class SmallDisk:
 
 @contextmanager
 def small_disk(place: Path, size: int = 4 << 20) -> Iterator[SmallDisk]:
-    """Mounted at `place`. Skips the test where nothing may be mounted."""
+    """Mount a tmpfs of `size` bytes at `place`. Skips the test where nothing may be mounted."""
     place.mkdir(exist_ok=True)
     if libc.mount(b"provd-test", bytes(place), b"tmpfs", 0, f"size={size},mode=700".encode()):
         pytest.skip(f"a small disk cannot be mounted, which needs root: {os.strerror(ctypes.get_errno())}")

@@ -27,7 +27,7 @@ def example_config(directory: Path, *, server_types: str | None = None) -> Confi
 
 
 def cluster_access(section: ProxmoxSection, store: Store, **credentials: Any) -> ClusterAccess:
-    """For the cluster in `section`, with the fields of `ClusterCredentials`."""
+    """Build access to the cluster in `section`. `credentials` are fields of `ClusterCredentials`."""
     config = evolve(load_config(EXAMPLES / "provisioning.yaml", {}), proxmox=section)
     types = ServerTypes(EXAMPLES / "server-types.yaml")
     return ClusterAccess(config, types, ClusterCredentials(**credentials), store, Seal(bytes(32)))

@@ -115,7 +115,7 @@ def namespaces(*labels: str) -> Iterator[tuple[Namespace, ...]]:
 
 
 def remove(namespace: Namespace) -> None:
-    """With its interfaces. Kills its processes."""
+    """Kill the namespace's processes, and delete it with its interfaces."""
     for pid in run("ip", "netns", "pids", namespace.name).split():
         with suppress(ProcessLookupError):
             os.kill(int(pid), 9)

@@ -36,7 +36,7 @@ async def add_snapshot(parts, host, files):
 
 
 async def add_archive(parts, host, files):
-    """For operation 1."""
+    """Store the files as an archive of the host, for operation 1."""
     operation = parts.store.read(lambda db: operations.get(db, 1))
     entries = [(path, entry, entry.pieces()) for path, entry in in_order(files)]
     sums = {"files": len(files), "size": sum(entry.size for entry in files.values())}

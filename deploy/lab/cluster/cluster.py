@@ -67,7 +67,10 @@ class Cluster:
     def create_empty(
         cls, directory: Path, *, name: str | None = None, api_port: int = 0, profile: str = "pve91"
     ) -> "Cluster":
-        """Without nodes. The first `pvecm create` of a machine makes it a cluster."""
+        """Create the lab's cluster directory without nodes.
+
+        The first `pvecm create` of a machine makes it a cluster.
+        """
         cluster = cls(directory.resolve())
         (cluster.pve / "priv").mkdir(mode=0o700, parents=True)
         (cluster.pve / "nodes").mkdir()

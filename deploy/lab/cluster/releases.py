@@ -26,7 +26,7 @@ class Profile:
 
     @property
     def has_ha_rules(self) -> bool:
-        """Earlier releases have groups."""
+        """Whether the release has HA rules. Earlier releases have groups."""
         return self._since("9")
 
     @property
@@ -35,7 +35,7 @@ class Profile:
 
     @property
     def has_deb822_sources(self) -> bool:
-        """Earlier releases have their repositories in .list files."""
+        """Whether the release has its repositories in .sources files. Earlier ones use .list files."""
         return self._since("9")
 
     @property

@@ -224,7 +224,7 @@ def start_pve_cluster(machine: Machine) -> None:
 
 
 def pmxcfs(machine: Machine, words: list[str]) -> int:
-    """Only `-l`, in a cluster of one. A sleeping process stands in for the daemon."""
+    """Simulate `pmxcfs -l`, only in a cluster of one node. A sleeping process stands in for the daemon."""
     cluster = cluster_of(machine)
     assert (words, len(cluster.read().nodes)) == (["-l"], 1), f"not simulated: {words}"
     if machine.read().pve_cluster:

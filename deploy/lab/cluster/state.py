@@ -307,7 +307,7 @@ class ClusterState:
         )
 
     def serves(self, storage: Storage) -> bool:
-        """False: its server is a node or a guest that is off."""
+        """Whether the storage is available: its server is not a node or guest that is off."""
         server = storage.options.get("server", "")
         is_off = any(not node.online and server in node.links.values() for node in self.nodes.values())
         return not is_off and not self.is_silent(server)
@@ -339,7 +339,7 @@ class ClusterState:
         return self.faults.lock_busy or (self.lock_held_until or 0.0) > now
 
     def dump(self) -> bytes:
-        """As JSON. `asdict` would take several times as long."""
+        """Encode the state as JSON. A recursive `asdict` would take several times as long."""
         return json.dumps(self, default=lambda value: asdict(value, recurse=False)).encode()
 
     @classmethod

@@ -26,7 +26,7 @@ class Mailbox:
             replace_file(self.directory / "tour-step", json.dumps(asdict(step)).encode())
 
     def wish(self) -> str:
-        """Empty: none is open."""
+        """Return the visitor's pending request, or an empty string if there is none."""
         with suppress(FileNotFoundError):
             return (self.directory / "tour-wish").read_text()
         return ""

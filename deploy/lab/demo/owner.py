@@ -21,7 +21,10 @@ from deploy.lab.progress import CannotStart, describe, say, stage
 
 
 def configure(lab: Lab) -> None:
-    """Before provd's first start. A rebuild migrates the guests unless it is told not to."""
+    """Configure provd for the demo, before its first start.
+
+    A rebuild migrates the guests unless it is told not to.
+    """
     document = yaml.safe_load(lab.configuration.read_text())
     document["proxmox"]["drain"] = True
     secret = b64encode(token_bytes(32)).decode()

@@ -46,7 +46,10 @@ def write_data(machine: Machine, disk: str, kind: Kind, name: str) -> bytes:
 
 
 def write_file(machine: Machine, disk: str, name: str, text: str) -> None:
-    """Into an imported pool. From then on the pool shows as a mount, and each import brings the file back."""
+    """Write a file into an imported pool.
+
+    From then on the pool shows as a mount, and each import brings the file back.
+    """
     directory = _directory(machine, disk)
     for top in (directory / "files", machine.root / (directory / "name").read_text()):
         (top / name).parent.mkdir(parents=True, exist_ok=True)
@@ -62,13 +65,13 @@ def write_old_raidz(machine: Machine, *disks: str) -> None:
 
 
 def read_data(machine: Machine, disk: str) -> bytes:
-    """Empty: the disk was erased."""
+    """Return the disk's data, or empty bytes if it was erased."""
     file = _directory(machine, disk) / "data"
     return file.read_bytes() if file.exists() else b""
 
 
 def is_in_use(machine: Machine, disk: str) -> bool:
-    """By the installed system."""
+    """Whether the installed system uses the disk."""
     kind, name = ((_directory(machine, disk) / file).read_text() for file in ("kind", "name"))
     match Kind(kind):
         case Kind.ZFS:

@@ -168,7 +168,10 @@ def gpu_node(mac: str, ip: str) -> Hardware:
 
 
 def in_boot(hardware: Hardware, boot: int, seed: str) -> Hardware:
-    """Linux names disks in the order in which they answer. Here, that changes with each boot."""
+    """Return the hardware with the disk names of this boot.
+
+    Linux names disks in the order in which they answer. Here, that changes with each boot.
+    """
     names: dict[str, str] = {}
     for driver in {disk.name[:2] for disk in hardware.disks}:
         slots = [disk.name for disk in hardware.disks if disk.name.startswith(driver)]

@@ -1,5 +1,4 @@
-"""Creates ROOT/sys and ROOT/proc with the machine's hardware and kernel command line, and an empty
-ROOT/run."""
+"""Makes ROOT/sys and ROOT/proc with the machine's hardware and kernel command line, and an empty ROOT/run."""
 
 import os
 import re

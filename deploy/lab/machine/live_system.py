@@ -99,7 +99,10 @@ class LiveSystem:
         return True
 
     async def download_iso(self) -> Image | None:
-        """As a file in the initial file system, like iPXE does it. None: it gave up. Raises `Refused`."""
+        """Download the ISO as a file in the initial file system, like iPXE.
+
+        Returns None if every attempt fails. Raises `Refused`.
+        """
         for _ in range(_DOWNLOADS):
             with suppress(InstallerRefused):
                 reply = await request("GET", self.settings["iso"], source_ip=self.source_ip, at_most=4 << 30)

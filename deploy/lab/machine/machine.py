@@ -120,7 +120,7 @@ class Machine:
 
     @property
     def serial(self) -> str:
-        """On the label of its mainboard."""
+        """The serial number on the label of the mainboard."""
         return self._hardware().baseboard["serial"]
 
     @property
@@ -143,8 +143,7 @@ class Machine:
 
     @property
     def _bootable(self) -> Path:
-        """Represents the boot loader: exists if a system is installed, with the settings for its next
-        boot."""
+        """Represents the boot loader: exists if a system is installed, with its next boot's settings."""
         return self.directory / "system.json"
 
     @property
@@ -369,7 +368,10 @@ class Machine:
     async def install_by_hand(
         self, hostname: str, password: str, *, ip: str = "", zfs: bool = False, ssh_port: int = 0
     ) -> None:
-        """From a USB stick onto the first disk, while it is off. The system knows nothing of provd."""
+        """Install a system on the first disk, as from a USB stick, while the machine is off.
+
+        The system knows nothing of provd.
+        """
         hardware = self._hardware()
         address = ip or self.ip
         gateway = f"{address.rpartition('.')[0]}.254"

@@ -145,7 +145,7 @@ def _plan_line(change: Change) -> str:
 
 
 def lose_subscription(root: Path) -> None:
-    """Until provd switches the machine to the free repository."""
+    """Make the enterprise repository answer 401, until provd switches the machine to the free one."""
     write_file(
         root / OFFER / "failure",
         "E: Failed to fetch https://enterprise.proxmox.com/debian/pve/dists/trixie/InRelease"

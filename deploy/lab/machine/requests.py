@@ -1,5 +1,4 @@
-"""HTTP requests like those of the installer: one attempt, 60 seconds, its own redirect rules, pinned
-certificates.
+"""HTTP requests like the installer's: one attempt, 60 seconds, its own redirect rules, pinned certificates.
 
 Source: the Proxmox installer up to 9.2.7, which uses ureq.
 """

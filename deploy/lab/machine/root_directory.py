@@ -1,5 +1,4 @@
-"""Creates the root directory of an installed system, like the Proxmox installer 9.2
-(`Proxmox/Install.pm`)."""
+"""Creates an installed system's root directory, like the Proxmox installer 9.2 (`Proxmox/Install.pm`)."""
 
 import secrets
 import subprocess

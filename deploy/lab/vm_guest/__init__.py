@@ -1,5 +1,4 @@
-"""The software in the lab's virtual machines: an installer ISO like that of Proxmox VE, and the system it
-installs.
+"""The software in the lab's VMs: an installer ISO like that of Proxmox VE, and the system it installs.
 
 Real firmware boots it with a real kernel. Its root file system is a part of this computer's, shared read-only
 below an overlay. So it has this computer's Python, curl and sshd, and this checkout, but no home directories

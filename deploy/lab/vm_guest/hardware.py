@@ -105,8 +105,7 @@ def _disk(path: Path) -> SeenDisk:
 
 
 def _page_80(path: Path) -> str | None:
-    """The serial number of a SCSI or ATA disk (SPC-4, unit serial number page, after a header of four
-    bytes)."""
+    """The serial number of a SCSI or ATA disk (SPC-4, unit serial number page, after a 4-byte header)."""
     try:
         return (path / "device/vpd_pg80").read_bytes()[4:].decode("ascii", "replace").strip()
     except OSError:

@@ -1,5 +1,4 @@
-"""The installed system in a lab machine, after its root was mounted: network, SSH, and the first steps of
-Proxmox VE.
+"""A lab machine's installed system, once its root is mounted: network, SSH, and Proxmox VE's first steps.
 
 scripts/installed.sh starts it as the only service manager. Its exit status decides what the machine does next
 (`paths`). The order is that of the real units: network, sshd, pve-cluster, first boot.

@@ -1,5 +1,4 @@
-"""The files of a new system: those that the Proxmox installer writes, and those that hide files of this
-computer."""
+"""A new system's files: those from the Proxmox installer, and those that hide this computer's files."""
 
 import os
 import shutil

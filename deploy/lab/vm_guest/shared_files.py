@@ -1,5 +1,4 @@
-"""The files of this computer that a lab machine sees: programs, Python and this checkout, but no home
-directories and secrets.
+"""This computer's files that a lab machine sees: programs, Python, this checkout; no home folders or secrets.
 
 A directory with copies of some files of /etc, and mounts for the rest in a mount namespace of the machine's
 QEMU. Needs root.
@@ -103,7 +102,7 @@ def compile_programs() -> None:
 
 
 def trees() -> Iterator[Path]:
-    """Including links to directories."""
+    """Yield the directories to share with a machine, including links to directories."""
     yield from (path for name in _SYSTEM if (path := Path("/") / name).exists())
     for path in dict.fromkeys(
         (
@@ -118,7 +117,7 @@ def trees() -> Iterator[Path]:
 
 
 def copy(source: Path, target: Path) -> None:
-    """If it exists and is readable for everyone."""
+    """Copy a file or directory tree, and skip files that are missing or not world-readable."""
     if source.is_dir():
         target.mkdir(parents=True)
         for name in os.listdir(source):

@@ -302,7 +302,7 @@ def write_server_types(directory: Path, **more: object) -> None:
 
 
 def provisioning(directory: Path) -> Json:
-    """Without a cluster."""
+    """Return provd's configuration for the VM lab, without a cluster."""
     return {
         "server": {
             "public_url": f"http://{SERVER}:{HTTP_PORT}",

@@ -132,9 +132,7 @@ def is_provd(status: int, body: bytes) -> bool:
 
 
 async def check_node(section: ProxmoxSection, now: datetime) -> Sequence[Check]:
-    """Check that the configured node responds with the expected certificate, and compare its clock with
-    `now`.
-    """
+    """Check that the configured node serves the expected certificate, and compare its clock with `now`."""
     node = section.existing_node
     if node is None:
         return [ok("cluster", "Not used: proxmox.existing_node is not set.")]

@@ -17,8 +17,7 @@ KEEP_BOTH = "To keep it for other machines, see `provd manual your-tools`."
 def check_replies(
     servers: Sequence[DhcpServer], own: Collection[IPv4Address], subnet: IPv4Network, interface: str
 ) -> Iterator[Check]:
-    """Yield the checks for the replies to a test DHCP DISCOVER: no DHCP server, several, and each one's
-    offers.
+    """Yield checks for the replies to a test DHCP DISCOVER: no DHCP server, several, and each one's offers.
 
     `own` are the addresses of this machine, and `servers` all that replied on `interface`.
     """

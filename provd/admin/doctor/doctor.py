@@ -1,6 +1,4 @@
-"""The doctor inside the daemon: allows one run of the checks at a time, rate limited, and keeps the last
-report.
-"""
+"""The doctor inside the daemon: allows one check run at a time, rate limited, and keeps the last report."""
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime, timedelta

@@ -105,8 +105,7 @@ def check_port(port: Port, daemon: Collection[int]) -> Check:
 
 
 def check_dhcp_port(port: Port, daemon: Collection[int], pid: int) -> Check:
-    """Check that provd can receive DHCP requests on the port: alone, shared with a DHCP server, or on a raw
-    socket.
+    """Check that provd can receive DHCP on the port: alone, shared with a DHCP server, or on a raw socket.
 
     `daemon` are provd's process IDs, and `pid` is the process whose capabilities count. See
     provd/baremetal/pxe/dhcp/sockets.py.
@@ -126,8 +125,7 @@ def check_dhcp_port(port: Port, daemon: Collection[int], pid: int) -> Check:
 
 
 def check_holders(port: Port, found: Sequence[PortOwner], daemon: Collection[int], *, certain: bool) -> Check:
-    """Rate a port that could not be bound by the processes `found` on it: provd itself, another program, or
-    unknown.
+    """Rate a port that failed to bind by the processes `found` on it: provd, another program, or unknown.
 
     `certain` says that the port is in use. Otherwise this user was not allowed to try it.
     """
@@ -272,9 +270,7 @@ def has_capability(pid: int, capability: int) -> bool:
 
 
 def first_unprivileged_port() -> int:
-    """Return the first port that needs no capability (ip(7)), or 1024 if the setting is hidden, as by
-    systemd's ProcSubset=pid.
-    """
+    """Return the first port needing no capability (ip(7)), or 1024 if hidden (systemd's ProcSubset=pid)."""
     try:
         return int(Path("/proc/sys/net/ipv4/ip_unprivileged_port_start").read_text())
     except OSError:

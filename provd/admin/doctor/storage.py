@@ -57,8 +57,9 @@ def check_disk(directories: Iterable[Path], images: Iterable[KnownImage]) -> Ite
 
 
 def check_images(images: Iterable[KnownImage], installer_url: str) -> Iterator[Check]:
-    """Check that an installer image exists, that one is the default, and that their files have the right
-    size. With an `installer_url`, no image is needed.
+    """Check that an installer image exists, one is the default, and their files have the right size.
+
+    With an `installer_url`, no image is needed.
     """
     check = "images"
     known = list(images)

@@ -88,7 +88,6 @@ def search(query: str) -> list[SearchHit]:
 
 
 def _with_synonyms(stem: str) -> set[str]:
-    """Return the stem together with the stems of its synonyms."""
     return next((set(stems) for stems in map(_stems, SYNONYMS) if stem in stems), {stem})
 
 
@@ -121,7 +120,6 @@ def _stems(text: str) -> list[str]:
 
 @cache
 def _sections() -> list[ManualSection]:
-    """Return the sections of all pages of the manual."""
     return [section for page in pages().values() for section in _split(page)]
 
 

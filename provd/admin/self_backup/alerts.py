@@ -27,8 +27,7 @@ sleep.
 
 
 def backup_alerts(recovery: SelfBackup) -> Iterator[Finding]:
-    """Yield the alerts about provd's own backups: it is locked out or outdated, or backups are off, failing
-    or overdue.
+    """Yield alerts on provd's backups: it is locked out or outdated, or backups are off, failing or overdue.
 
     Without a cluster or a directory, provd has no place for backups and no configuration backups to lose.
     """

@@ -43,16 +43,15 @@ class CheckedAuthority(Authority):
 
     @property
     def refusal(self) -> str:
-        """Why provd must not change any machine (it is locked out or its state is outdated), or an empty
-        text.
-        """
+        """Why provd may change no machine (it is locked out or its state is outdated), or an empty text."""
         if self.copies.lockout.is_locked_out:
             return LOCKED_OUT
         return OUTDATED if self.copies.state.is_outdated else ""
 
     async def observe(self) -> None:
-        """Update `refusal`: check for a lockout and, the first time with these credentials, for newer
-        backups. A result is reused for `FRESH_SECONDS`.
+        """Update `refusal`: check for a lockout and, on first use of these credentials, for newer backups.
+
+        A result is reused for `FRESH_SECONDS`.
         """
         async with self._observing:
             credentials = self.copies.lockout.access.credentials

@@ -166,7 +166,6 @@ def unpack(path: Path, key: CopyKey, directory: Path) -> Summary:
 
 
 def _summary(message: bytes) -> Summary:
-    """Parse the JSON summary that is the first message of a backup."""
     about = json.loads(message)
     return Summary(
         taken_at=datetime.fromisoformat(about["taken_at"]),

@@ -52,8 +52,7 @@ def file_settings(
 
 
 def _server_types(types: ServerTypes, credentials: Path | None) -> Iterator[tuple[str, Json, bool]]:
-    """Yield each server type of the file as name, value with its passwords, and whether it has kept its power
-    drivers.
+    """Yield the file's server types as name, value with its passwords, and whether power drivers were kept.
 
     It loses them if they cannot be stored as a setting.
     """

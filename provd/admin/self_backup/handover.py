@@ -93,8 +93,9 @@ class Handover:
                 await trio.sleep(min(retry_delay(failures), LONGEST_PAUSE))
 
     async def _hand_over(self) -> None:
-        """Get new credentials if needed, remove those of the former provd, verify that they are refused, and
-        record that. Raises `ClusterFailed`, for example without quorum.
+        """Get new credentials if needed, remove the former provd's, verify they are refused, and record that.
+
+        Raises `ClusterFailed`, for example without quorum.
         """
         former = Former.open(self.app_state.store.read(self_backup.state).sealed_former, self.seal)
         reached = await self.connection.reach()
@@ -123,8 +124,7 @@ class Handover:
         await self.app_state.change(save, deletes_secrets=True)
 
     async def _get_own_access(self, node: KnownNode) -> None:
-        """Create a new SSH key and API token for provd through this node, and save them once both have
-        worked.
+        """Create an SSH key and API token for provd through this node, and save them once both have worked.
 
         Raises `ClusterFailed` while an operation runs. The next attempt replaces those of an interrupted one.
         """

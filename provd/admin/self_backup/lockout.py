@@ -98,8 +98,7 @@ class Lockout:
         return self.is_locked_out
 
     async def _ask_all(self, token: ApiToken, key: KeyPair) -> set[LoginVerdict]:
-        """Try the credentials on the known nodes until one accepts them or time runs out, and return the
-        verdicts.
+        """Try the credentials on known nodes until one accepts them or time runs out, and return verdicts.
 
         A node that provd is installing is not asked: it does not have the credentials yet.
         """

@@ -54,8 +54,9 @@ async def on_each(
 async def on_named(
     open_node: OpenNode, work: Mapping[str, Callable[[Session], Awaitable[T]]], seconds: float
 ) -> tuple[dict[str, T], dict[str, str]]:
-    """Run each node's own `work` in an SSH session, a few at a time, and return the results and the errors by
-    node. Each node has `seconds` after the login.
+    """Run each node's own `work` in an SSH session, a few at a time, and return results and errors by node.
+
+    Each node has `seconds` after the login.
     """
     results: dict[str, T] = {}
     problems: dict[str, str] = {}

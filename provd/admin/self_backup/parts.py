@@ -37,9 +37,7 @@ class SelfBackup:
     def build(
         cls, contents: Contents, connector: ClusterConnector, admin: ClusterAdmin, monitor: ClusterMonitor
     ) -> "SelfBackup":
-        """Create and connect the parts for backups, the search for other provds, the restore and the
-        handover.
-        """
+        """Create and connect the parts for backups, the search for other provds, restore and handover."""
         access = contents.access
         connection = connector.connection
         app_state = connector.app_state

@@ -31,8 +31,7 @@ def record_nodes(
     problems: Mapping[str, str],
     change: Change,
 ) -> None:
-    """Record which nodes hold the latest backup of provd, which failed and which are offline, and log the
-    result.
+    """Record which nodes hold provd's latest backup, which failed and which are offline, and log the result.
 
     `copy` is None if the backup could not be written.
     """

@@ -54,8 +54,7 @@ class UnpackedBackup:
     by: str
 
     async def prepare(self, *, replace: bool) -> list[str]:
-        """Adapt the unpacked database to this machine: pause its operations, and merge cluster access and
-        settings.
+        """Adapt the unpacked database to this machine: pause operations, merge cluster access and settings.
 
         Return the notes for the operator. Raises `NeedsAnswer` if this provd has a state of its own and
         `replace` is false, and `StoreError`.

@@ -129,8 +129,7 @@ class Restorer:
             raise Conflict(f"a recovery has to wait for {what}")
 
     async def _find(self, request: RestoreRequest, key: CopyKey, by: str) -> _Found:
-        """Return where the backups for this request are: in the uploaded file, or on the nodes and in the
-        directory.
+        """Return where this request's backups are: in the upload, or on the nodes and in the directory.
 
         With a login, it first connects the cluster, or without quorum uses the SSH key in a backup's header.
         Raises `Conflict` if there is no file or no access.

@@ -56,9 +56,7 @@ class Search:
         """
 
         async def read(session: Session) -> tuple[bool, OtherCredentials]:
-            """Return whether the node has backups of another provd, and the credentials of other provds
-            there.
-            """
+            """Return whether the node has backups of another provd, and other provds' credentials there."""
             return bool(await self._foreign_copies(session)), await find_other_credentials(session, own)
 
         own = self.access.credentials
@@ -128,8 +126,7 @@ async def _find_ssh_port(login: RootLogin, configured: int) -> int:
 
 
 async def sources_without_quorum(login: RootLogin, key: CopyKey, ssh: SshSection) -> BackupSources:
-    """Return the nodes as sources of backups, reached with the former provd's SSH key from the header of a
-    backup.
+    """Return the nodes as sources of backups, reached with the former provd's SSH key from a backup's header.
 
     A cluster without quorum cannot add an SSH key. Raises `Refused` and `ClusterFailed`.
     """

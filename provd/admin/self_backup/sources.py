@@ -85,9 +85,7 @@ class BackupSources:
         )
 
     async def _list(self) -> tuple[dict[str, dict[str, int]], dict[str, str]]:
-        """Return the size of each backup file by place and name, and the error of each place that could not
-        be listed.
-        """
+        """Return backup file sizes by place and name, and the error of each place that cannot be listed."""
         listed, problems = await nodes.on_each(self.open_node, self.nodes, nodes.list_copies)
         if self.share:
             try:

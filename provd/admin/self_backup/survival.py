@@ -33,9 +33,7 @@ OUTDATED_ADVICE = (
 
 
 def outdated_message(state: BackupState) -> str:
-    """Return the message that provd runs with an older state, with where the newer backups are and their
-    time.
-    """
+    """Return the message that provd runs with an older state, with the newer backups' place and time."""
     where = listed(places) if (places := newer_places(state)) else "nodes that do not answer"
     return (
         f"provd runs with an older state: there are backups on {where} that it has not written. "
@@ -44,8 +42,9 @@ def outdated_message(state: BackupState) -> str:
 
 
 def check_copies(state: BackupState, places: Sequence[Place], at: datetime) -> Check | None:
-    """Return a warning if provd's backups are overdue, on no other online machine, or failing somewhere, else
-    None. It assumes that backups are on.
+    """Return a warning if backups are overdue, failing somewhere or on no other online machine, else None.
+
+    It assumes that backups are on.
     """
     evidence = "; ".join(f"{place.name}: {place.problem}" for place in places if place.problem)
     failing = [place.name for place in places if place.has_failed]
@@ -69,8 +68,9 @@ def check_copies(state: BackupState, places: Sequence[Place], at: datetime) -> C
 
 
 def overdue(state: BackupState, places: Sequence[Place], at: datetime) -> str:
-    """Return a message if all backups on other machines are too old, or none was made in time, else an empty
-    text. The text stays the same until there is a new one.
+    """Return a message if all backups on other machines are too old, or none was made in time, else "".
+
+    The text stays the same until there is a new one.
     """
     if any(_is_safe(place, at) for place in places):
         return ""
@@ -84,7 +84,6 @@ def overdue(state: BackupState, places: Sequence[Place], at: datetime) -> str:
 
 
 def _is_safe(place: Place, at: datetime) -> bool:
-    """Whether the place is on another machine and has a recent backup."""
     return place.is_elsewhere and is_recent(place, at)
 
 

@@ -31,8 +31,7 @@ def kept_dir(state_dir: Path, at: datetime) -> Path:
 
 
 def commit(prepared: Path, kept: Path) -> None:
-    """Commit to a restore: sync `prepared` to disk and rename it to `kept` with the suffix .new, for `finish`
-    to swap in.
+    """Commit to a restore: sync `prepared` to disk, rename it to `kept` plus .new for `finish` to swap in.
 
     `prepared` has the new database, and the sealing key unless that is a systemd credential.
     """

@@ -170,8 +170,7 @@ class BackupWriter:
 
     @property
     def places(self) -> list[Place]:
-        """The recorded places of backups, updated with which nodes are offline, and without nodes that have
-        left.
+        """The recorded backup places, updated with which nodes are offline, without nodes that have left.
 
         The node on which provd's own guest runs does not count as another machine; it may have moved since
         the last backup.
@@ -367,8 +366,9 @@ class BackupWriter:
         return self._refusal() or _in_words(problems) or "no place has taken it in time"
 
     async def _make_everywhere(self, directory_seconds: float = directory.SECONDS) -> None:
-        """Make a new backup, send it to the nodes and then the directory, and report to their background
-        jobs. It waits `directory_seconds` at most for the directory.
+        """Make a backup, send it to the nodes and then the directory, and report to their background jobs.
+
+        It waits `directory_seconds` at most for the directory.
         """
         with trio.CancelScope() as waiting:
             try:
@@ -387,9 +387,7 @@ class BackupWriter:
                 raise
 
     def _refusal(self) -> str:
-        """Return why no backup may be made (provd is locked out or outdated, or backups are off), or an empty
-        text.
-        """
+        """Return why no backup may be made (provd is locked out or outdated, or backups are off), or ""."""
         if self.lockout.is_locked_out:
             return MESSAGE
         if blocks_new_backups(self.state):
@@ -558,8 +556,7 @@ class BackupWriter:
         return problem
 
     async def _put_in_directory(self, path: str, names: Collection[str]) -> Place | None:
-        """Copy the latest backup into the directory, and return its updated record, or None if it has it
-        already.
+        """Copy the latest backup to the directory, and return its new record, or None if it has it already.
 
         `names` are the files there. Raises `Conflict`, `StoreError` and `OSError`.
         """
@@ -635,7 +632,6 @@ class BackupWriter:
 
 
 def _note(change: Change, message: str, level: Level = Level.INFO) -> None:
-    """Log a change of the backup settings in the activity log."""
     change.note(NewActivity(event=Event.RECOVERY_CHANGED, message=message, level=level))
 
 

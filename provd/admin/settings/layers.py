@@ -45,16 +45,12 @@ class Layers:
         return self._without_examples[1]
 
     def line_of(self, key: str) -> int | None:
-        """Return the line of the file that sets this key or another of its group, or None if the stored
-        settings decide it.
-        """
+        """Return the file's line that sets this key or one of its group, or None if stored settings apply."""
         lines = (self._line(path_of(grouped)) for grouped in keys.group_of(key))
         return next((line for line in lines if line is not None), None)
 
     def _line(self, path: tuple[str, ...]) -> int | None:
-        """Return the line at which the file sets this path, or None if its value is missing, empty or that of
-        the example.
-        """
+        """Return the file's line that sets this path, or None if it is missing, empty or the example's."""
         value: object = self._without_examples[0]
         for name in path:
             if isinstance(value, dict):  # `pxe: off` decides the whole section.
@@ -62,9 +58,7 @@ class Layers:
         return None if value in EMPTY else self.document.line(path)
 
     def file_values(self) -> dict[str, object]:
-        """Return the values that the file sets for the keys in `KEYS`, in the form in which they would be
-        stored.
-        """
+        """Return the values that the file sets for the keys in `KEYS`, as they would be stored."""
         values = typed(self._without_examples[0], Config)
         by_key = {key: reduce(_inner, path_of(key), values) for key in keys.KEYS}
         return {key: value for key, value in by_key.items() if value not in EMPTY}

@@ -52,9 +52,7 @@ def _default_routes() -> dict[str, int]:
 
 
 def proposed_address(config: Config) -> OwnAddress | None:
-    """Return the first LAN address that fits the configured PXE interface, subnet and listen address, or
-    None.
-    """
+    """Return the first LAN address that fits the PXE interface, subnet and listen settings, or None."""
     pxe = config.pxe
     listen = ip_address(config.server.listen_host)
     fitting = (

@@ -20,9 +20,7 @@ def root_password(is_set: bool) -> Check:
 
 
 def example_values(config: Config, server_types: ServerTypes) -> Check:
-    """Return a warning that lists the values in the YAML files that are ignored as those of the example, or
-    OK.
-    """
+    """Return a warning that lists the values in the YAML files that are ignored as the example's, or OK."""
     by_file = {config.source: layers_of(config, {}).ignored, server_types.path: server_types.ignored}
     if ignored := [f"{', '.join(keys)} in {file}" for file, keys in by_file.items() if keys]:
         return warning(

@@ -72,9 +72,7 @@ ONLY_IN_FILE = "is only possible in provisioning.yaml"
 
 
 def server_type_errors(types: Mapping[str, ServerType]) -> Iterator[Problem]:
-    """Yield the problems of power drivers that a stored server type must not have, such as those that run
-    programs.
-    """
+    """Yield problems for power drivers forbidden in a stored server type, like those that run programs."""
     for key, server_type in types.items():
         for number, driver in enumerate(server_type.power):
             here = (SERVER_TYPES, key, "power", number)

@@ -68,9 +68,7 @@ def restore_secrets(key: str, value: object, old: object) -> list[Problem]:
     """
 
     def identity(holder: dict[str, Any], name: str) -> object:
-        """Return what must be equal for an old secret to be kept: its name, and for a password the rest of
-        its driver.
-        """
+        """Return what must match to keep an old secret: its name and, for a password, its driver settings."""
         return (name, {**holder, name: ""} if name == "password" else None)
 
     known = [(identity(holder, name), holder[name]) for _, holder, name in _secret_fields(key, old)]

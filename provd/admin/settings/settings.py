@@ -315,9 +315,7 @@ class Settings:
                 )
 
     def _apply(self, stored: Values, wanted: Config, types: Mapping[str, ServerType]) -> None:
-        """Take over the new settings, apply those that need no rebuild of the daemon's parts, and signal the
-        change.
-        """
+        """Adopt the new settings, apply those that need no rebuild of daemon parts, and signal the change."""
         self.stored = stored
         self.wanted = wanted
         config = self._config

@@ -363,6 +363,5 @@ def extract(volume: IsoVolume, entry: IsoEntry, path: Path) -> None:
 
 
 def _has_same_content(volume: IsoVolume, entry: IsoEntry, path: Path) -> bool:
-    """Whether the file at `path` has exactly the content of `entry` on the ISO."""
     with path.open("rb") as file:
         return all(file.read(len(piece)) == piece for piece in volume.pieces(entry)) and not file.read(1)

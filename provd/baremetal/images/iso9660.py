@@ -286,7 +286,6 @@ class IsoVolume:
 
 
 def _identifier(record: bytes) -> bytes:
-    """Return the raw ISO 9660 file identifier in a directory record."""
     return record[33 : 33 + record[32]]
 
 

@@ -81,7 +81,6 @@ def _boot_entries(numbers: tuple[int, ...]) -> tuple[int, ...]:
 
 
 def _mac(text: str) -> Mac | None:
-    """Parse a MAC address, or return None if it is invalid."""
     with suppress(Invalid):
         return Mac.parse(text)
     return None

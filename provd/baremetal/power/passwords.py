@@ -1,5 +1,7 @@
-"""The passwords of power drivers: encrypted in the database for those of hosts, in files for those in
-server-types.yaml. A stored server type carries its own."""
+"""Power driver passwords: encrypted in the database for hosts, in files for those in server-types.yaml.
+
+A stored server type carries its own.
+"""
 
 from pathlib import Path
 

@@ -169,7 +169,6 @@ class BootingMachine:
         return not repeated
 
     def _is_before_latest(self, hop: Hop) -> bool:
-        """Whether `hop` comes earlier in a boot than the machine's latest step."""
         return self.boot.latest is not None and ORDER[hop] < ORDER[self.boot.latest]
 
 
@@ -320,7 +319,6 @@ class BootTracker:
     # --- recording ---
 
     def _host_of(self, mac: Mac) -> Host | None:
-        """Return the registered host with this MAC, or None."""
         found = self._app_state.store.read(lambda db: hosts.find_by_mac(db, [mac]))
         return found[0] if found else None
 

@@ -195,7 +195,6 @@ def _change(client: Client, changes: Json, done: str) -> None:
 
 
 def _report_pending(view: views.SettingsView) -> None:
-    """Print the settings that are saved but not in effect yet, and what they wait for."""
     if view["pending"]:
         click.echo(f"Waiting for {view['waiting_for']}: {', '.join(view['pending'])}", err=True)
 

@@ -92,5 +92,4 @@ def retry_login(login: Json, send: Callable[[], View]) -> View:
 
 
 def _is_about_second_factor(exc: WrongUse) -> bool:
-    """Whether the second factor is the only field that the daemon has rejected."""
     return [error["path"] for error in exc.errors] == [["second_factor"]]

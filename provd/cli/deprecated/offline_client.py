@@ -45,8 +45,7 @@ class OfflineClient(Client):
         return trio.run(self._answer, subject, [method, *rest], body)
 
     async def _answer(self, subject: str, request: list[str], body: Any) -> object:
-        """Open the state that a request needs, and pass it to the handler for tokens, images, cluster or
-        hosts.
+        """Open the state a request needs, and pass it to the handler for tokens, images, cluster or hosts.
 
         `request` has the HTTP method, then the parts of the path after `subject`.
         """

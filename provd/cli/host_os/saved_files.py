@@ -217,7 +217,6 @@ def _print_listing(found: views.SavedFileListing) -> None:
 
 
 def _print_saved(found: views.SavedFileListing, file: Path) -> None:
-    """Print which path was downloaded to which file, and the other sources that have it."""
     what = f"{found['entry']['path']} from {_origin(found['source'])}"
     click.echo(f"Saved {what} to {shlex.quote(str(file))}", err=True)
     _print_others(found)

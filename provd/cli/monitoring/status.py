@@ -93,7 +93,6 @@ def _risks(forecast: views.RecoverySummaryView) -> str:
 
 
 def _node_row(node: views.NodeHealthView) -> tuple[str, ...]:
-    """Return a node's table row: name, health, pending updates, and the age of its configuration backup."""
     return node["node"], styled_health(node), pending_words(node), age(node["settings_saved_at"])
 
 
@@ -119,9 +118,7 @@ def first_steps(client: Client) -> views.FirstStepsView | None:
 
 
 def describe_rollout(rollout: views.RenewalView) -> str:
-    """Summarize a rollout, like `rebuild: pve1 done, pve2 running, pve3 waiting`, and why it is paused or
-    waits.
-    """
+    """Sum up a rollout, like `rebuild: pve1 done, pve2 running, pve3 waiting`, and why it pauses or waits."""
     hosts = ", ".join(f"{host['hostname']} {host['state']}" for host in rollout["hosts"])
     reasons = [f"{key.capitalize()}: {rollout[key]}" for key in ("paused", "waiting") if rollout.get(key)]
     return ". ".join([f"{rollout['kind']}: {hosts}", *reasons])

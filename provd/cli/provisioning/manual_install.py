@@ -46,9 +46,7 @@ def sheet(client: Client, host: str, snapshot: int | None, output: str) -> None:
 
 
 def print_sheet(found: views.InstallerSheet) -> None:
-    """Print the instructions for a manual installation: which disks to keep, what to enter, and what to do
-    next.
-    """
+    """Print instructions for a manual installation: the disks to keep, what to enter, and what to do next."""
     width = min(shutil.get_terminal_size().columns, WIDEST) - 2
 
     def items(*texts: str) -> None:

@@ -289,9 +289,7 @@ def lacks_password(report: views.PreflightView) -> bool:
 
 
 def what_happens(report: views.PreflightView) -> str:
-    """Return one sentence on what a rebuild does to the host: as the only node, as a node, or outside a
-    cluster.
-    """
+    """Return a sentence on what a rebuild does to a host: as the only node, a node, or outside a cluster."""
     if report.get("only_node"):
         return f"{report['hostname']} is saved, installed, and gets the configuration of its cluster back."
     if not report["member"]:

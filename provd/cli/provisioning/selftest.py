@@ -90,9 +90,7 @@ def _finish(client: Client, operation: views.OperationView, waits: bool, output:
 
 
 def print_result(result: views.SelftestView) -> None:
-    """Print the result of a test installation: its setup, what it has proven and not, and the state of its
-    VM.
-    """
+    """Print a test installation's result: its setup, what it has proven and not, and its VM's state."""
     click.echo(f"\nImage {result['image']}, as on {result['like']}: {result['firmware']}, {result['layout']}")
     for title, lines in (("Proven", result["proven"]), ("Not proven", result["unproven"])):
         if lines:

@@ -140,9 +140,7 @@ def discarded_guests_clause(
 
 
 def describe_disk(disk: views.InspectedDiskView | views.WipedDiskView) -> str:
-    """Return a disk's device name, followed by its model, serial number, size and `USB`, as far as they
-    apply.
-    """
+    """Return a disk's device name, followed by its model, serial number, size and `USB`, where they apply."""
     capacity = size(disk["size"]) if disk["size"] else ""
     about = ", ".join(filter(None, [disk["model"], disk["serial"], capacity, "USB" if disk["usb"] else ""]))
     return f"{disk['device']} ({about})" if about else disk["device"]

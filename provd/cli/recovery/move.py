@@ -74,9 +74,7 @@ def move(
 
 
 def _print_plan(report: views.MoveCheckView) -> None:
-    """Print the summary of a move to new hardware: what happens, what stays on the old disk, and the way
-    back.
-    """
+    """Print a summary of a move to new hardware: what happens, what stays on the old disk, the way back."""
     lists = losses([report])
     lists["Only on the old disk"] = lists.pop("Lost")
     plan = f"{report['hostname']} is saved and switched off. Then you change the hardware, and replace it."
@@ -84,5 +82,4 @@ def _print_plan(report: views.MoveCheckView) -> None:
 
 
 def _print_next(prepared: views.MoveView) -> None:
-    """Print the next steps of a move that has been prepared."""
     print_summary({"Next": prepared["next_steps"]})

@@ -261,9 +261,7 @@ def _what_happens(report: views.ReplacementView, body: Json) -> str:
 
 
 def _plan(report: views.ReplacementView, body: Json) -> dict[str, list[str]]:
-    """Return the sections of a replacement's plan: the NIC assignment, the disks, and what happens to each
-    guest.
-    """
+    """Return the sections of a replacement's plan: NIC assignment, disks, and what happens to each guest."""
     nics = [
         f"{nic['name']} (was {nic['old_mac']}): {nic['mac'] or 'no network card'}" for nic in report["cards"]
     ]
@@ -291,7 +289,6 @@ def _restore_hint(guest: views.GuestFateView, body: Json) -> str:
 
 
 def _print_plan(report: views.ReplacementView, body: Json, *, err: bool) -> None:
-    """Print the sections of a replacement's plan that are not empty: NICs, disks and guests."""
     for title, lines in _plan(report, body).items():
         if lines:
             click.secho(f"{title}:", bold=True, err=err)

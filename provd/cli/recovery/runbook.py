@@ -27,9 +27,7 @@ def sheet(client: Client, output: str) -> None:
 
 
 def print_recovery_sheet(found: views.RecoverySheet) -> None:
-    """Print the runbook for a dead node: addresses, warnings, steps, the nodes with their disks, and other
-    lists.
-    """
+    """Print the runbook for a dead node: addresses, warnings, steps, nodes with disks, and other lists."""
     click.secho(f"If a node of {found['cluster'] or 'the cluster'} dies", bold=True)
     click.echo(f"As of {minute(found['at'])}")
     click.echo(f"provd: {found['dashboard'] or 'address unknown'}")

@@ -37,7 +37,6 @@ def history(client: Client, package: str, limit: int, output: str) -> None:
 
 
 def _print_runs(runs: Sequence[views.UpdateRunView]) -> None:
-    """Print each past update or reboot run, with a line for each operation on a node."""
     if not runs:
         click.echo("provd has not updated or rebooted a node yet", err=True)
     for run in runs:

@@ -347,12 +347,10 @@ class ClusterConnector:
             )
 
     async def _note(self, event: Event, message: str, level: Level = Level.INFO) -> None:
-        """Add an entry to the activity log."""
         await self.app_state.note(NewActivity(event=event, message=message, level=level))
 
 
 def _missing(name: str, advice: str) -> Invalid:
-    """Return the validation error for the missing request field `name`."""
     reason = f"is missing; {advice}"
     return Invalid(f"{name}: {reason}", name, [((name,), reason)])
 

@@ -354,12 +354,10 @@ def _require_places(placements: Sequence[Placement], *, may_restart: bool) -> No
 
 
 def _not_migrated(guest: Guest, why: str, advice: str = MOVE_IT) -> ClusterFailed:
-    """Return the error for a guest that could not be migrated."""
     return ClusterFailed(f"{guest.label} could not be migrated: {why}", advice=[advice])
 
 
 def _is_on_own_node(context: OperationContext, guest: Guest) -> bool:
-    """Whether the guest is on the operation's node."""
     return guest.node.lower() == context.node.lower()
 
 

@@ -328,5 +328,4 @@ def _cheapest_nodes(migration: Migration, nodes: Sequence[str]) -> list[str]:
 
 
 def _reasons(options: Sequence[Placement]) -> str:
-    """Return the distinct reasons of these placements, separated by commas."""
     return ", ".join(dict.fromkeys(option.reason for option in options))

@@ -96,12 +96,10 @@ class Restart:
 
 
 def _listed(guests: Collection[int]) -> str:
-    """Return the guest IDs sorted and separated by commas."""
     return ",".join(map(str, sorted(guests)))
 
 
 def _vmids(lines: Sequence[str]) -> frozenset[int]:
-    """Return the guest IDs that occur in these lines."""
     return frozenset(map(int, re.findall(r"[0-9]{1,9}", ",".join(lines))))
 
 

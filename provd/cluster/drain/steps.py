@@ -167,7 +167,6 @@ def _guests_on_cancel(context: Context) -> Iterator[str]:
 
 
 async def _return(context: Context) -> None:
-    """Migrate the guests that provd has moved away back to the node."""
     await GuestMigration(context.services.admin).move_back(context, partial(_objection, context))
 
 

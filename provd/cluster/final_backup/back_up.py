@@ -183,7 +183,6 @@ def _reader(context: Context) -> Run:
 
 
 async def _save(context: Context, backed_up_guest: BackedUpGuest) -> None:
-    """Store the guest's final backup record."""
     await context.app_state.change(
         lambda change: final_backup.put(change.db, context.host_id, backed_up_guest)
     )

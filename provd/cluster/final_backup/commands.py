@@ -128,7 +128,6 @@ async def read_left_options(run: Run, vmid: int) -> list[TemporaryOption]:
 
 
 def _backup_option(line: str) -> str | None:
-    """Return the value of `backup=` in a volume's configuration line, or None if it has none."""
     found = re.search(r"[ ,]backup=([^,]*)", line)
     return found[1] if found else None
 

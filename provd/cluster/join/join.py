@@ -87,7 +87,6 @@ class ClusterJoin:
             return obstacle(cluster, context.operation.hostname, changing, off, votes=votes)
 
         def begin(change: Change) -> None:
-            """Move the host to the state `joining`."""
             change.fact(context.host.id, Fact.JOIN_STARTED, "joining the cluster")
 
         await self._membership_lock.acquire(context.operation, reason_to_wait, begin)
@@ -152,8 +151,7 @@ class ClusterJoin:
     async def _add(
         self, context: OperationContext, addresses: Sequence[HostAddress], session: Session
     ) -> CorosyncFiles:
-        """Check that the host can join, add it to corosync.conf through another node, and return corosync's
-        files.
+        """Check that the host can join, add it to corosync.conf via another node, return corosync's files.
 
         An entry that it has already is used again.
         """

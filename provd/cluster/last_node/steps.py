@@ -249,7 +249,6 @@ async def _require_old_system_off(context: Context) -> None:
 
 
 async def _accepts_token(context: Context, node: KnownNode) -> bool:
-    """Whether provd has an API token, and the node accepts it."""
     access = context.services.access
     token = access.credentials.token
     return token is not None and await accepts_token(node, access.section.api_port, token)

@@ -88,8 +88,7 @@ async def _repeat(
 async def _next_step(
     context: OperationContext, admin: ClusterAdmin, old_system: Session | None
 ) -> Progress | None:
-    """Take the next step of the removal and return its log entry, or None when the node is gone and cleaned
-    up.
+    """Take the next removal step and return its log entry, or None when the node is gone and cleaned up.
 
     Corosync stops before `pvecm delnode`, in a cluster of any size: delnode would kill it without a leave
     message, and a cluster of two would lose its quorum in the middle of the change.

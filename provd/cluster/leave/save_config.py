@@ -93,7 +93,6 @@ async def _take(context: Context) -> str:
 
 
 async def _is_usable(context: Context, backup: ConfigBackup) -> bool:
-    """Whether the configuration backup has files that can be read."""
     try:
         return await context.services[SystemReader].settings(context, backup) is not None
     except Incomplete:

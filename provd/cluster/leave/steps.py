@@ -156,7 +156,6 @@ async def _cleanup_advice(context: Context) -> list[str]:
 
 
 async def _leave_ha_rules(context: Context) -> None:
-    """Remove the node from the cluster's HA rules."""
     await context.services[ClusterLeave].remove_from_ha_rules(await context.with_password())
 
 

@@ -124,7 +124,6 @@ class StopFactsReader:
         return CephAnswer(objection=answer.reason) if isinstance(answer, NoAnswer) else answer
 
     async def _votes(self, avoid: str) -> Votes:
-        """Read the votes from corosync on another node than `avoid`."""
         return replies.parse_votes(await self.admin.run(replies.votes_command(), avoid=avoid))
 
     async def _configs(self, guests: Sequence[Guest], avoid: str) -> Mapping[int, GuestConfig]:

@@ -163,9 +163,7 @@ class Disk:
 
     @property
     def detailed(self) -> str:
-        """The description with size and contents: `/dev/sda (WDC WD40EFRX, serial WX1), 3726 GiB: ZFS pool
-        tank`.
-        """
+        """The text with size and contents: `/dev/sda (WDC WD40EFRX, serial WX1), 3726 GiB: ZFS pool tank`."""
         size = f", {wording.size(self.size)}" if self.size else ""
         return self.described + size + (f": {in_words(self.contents)}" if self.contents else "")
 

@@ -264,9 +264,7 @@ class HostIdentity:
         return evolve(self, known=evolve(self.known, disks=disks)) if self.known is not None else self
 
     def after_success(self) -> "HostIdentity":
-        """Return the record after a successful rebuild: an undecided machine becomes known, but not
-        confirmed.
-        """
+        """Return the record after a successful rebuild: an undecided machine becomes known, not confirmed."""
         return self if self.undecided is None else HostIdentity(known=self.undecided)
 
     def question(self, state: State, *, must_confirm: bool) -> Question | None:

@@ -198,8 +198,7 @@ class HaService:
 
     @property
     def stays(self) -> bool:
-        """Whether HA does not move it away from a node in maintenance mode (pve-ha-manager,
-        next_state_started)."""
+        """Whether HA leaves it on a node in maintenance mode (pve-ha-manager, next_state_started)."""
         return self.state in ("stopped", "disabled", "ignored", "error")
 
     def __str__(self) -> str:

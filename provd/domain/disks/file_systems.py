@@ -32,9 +32,7 @@ def is_shared_without_server(kind: str) -> bool:
 
 
 def mount_of(directory: PurePath, mounts: str) -> list[str]:
-    """Return the fields of the line in `mounts` for the file system that holds the directory, or three empty
-    texts.
-    """
+    """Return the fields of the `mounts` line for the directory's file system, or three empty texts."""
     rows = [line.split(" ") for line in mounts.splitlines()]
     by_target = {PurePath(row[1].replace(r"\040", " ")): row for row in rows}
     return next(

@@ -97,9 +97,7 @@ class NewSystem:
         return ""
 
     def _boot_order(self, disk: Disk) -> str:
-        """Return a warning if the BIOS may boot an old system on this disk instead of the new one, or else
-        "".
-        """
+        """Return a warning if the BIOS may boot an old system on this disk instead of the new one, or ""."""
         if not self.bios or self.same_disks or not _has_old_system(disk):
             return ""
         return (

@@ -27,7 +27,6 @@ def _wwn(disk: Disk) -> str:
 
 
 def _identifiers(disk: Disk) -> set[str]:
-    """Return the disk's normalized serial numbers and WWN."""
     return {_serial(disk), _wwn(disk), _plain(disk.other_serial)} - {""}
 
 

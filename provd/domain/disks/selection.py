@@ -254,8 +254,7 @@ class DiskSelection:
 
     @property
     def obstacles(self) -> list[DiskObstacle]:
-        """The kept disks that may stop the new system from booting, and that an operator has not decided
-        about.
+        """The kept disks that may stop the new system from booting, and that no operator has decided about.
 
         There are none while the system disks are unclear.
         """
@@ -291,9 +290,7 @@ class DiskSelection:
 
     @property
     def latest(self) -> DiskList:
-        """The machine's last list of disks in this rebuild, or else the list from which the disks were
-        chosen.
-        """
+        """The machine's last disk list in this rebuild, or else the list from which they were chosen."""
         return self.seen or self.chosen_from
 
     @property
@@ -317,8 +314,7 @@ class DiskSelection:
         return after if self.chosen else evolve(after, chosen=after.erased, chosen_from=found)
 
     def after_answer_request(self, new_boot: str) -> "DiskSelection":
-        """Return the selection after the installer has requested its answer file, using the installer's disk
-        list.
+        """Return the selection after the installer requests its answer file, using the installer's disk list.
 
         `new_boot` names this boot if the live system has not done so.
         """

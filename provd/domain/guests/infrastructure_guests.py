@@ -435,9 +435,7 @@ class InfrastructureGuests:
         )
 
     def _without_service(self) -> Iterator[GuestRole]:
-        """Yield the roles that need no observed service: those set by the owner, or guessed from a guest's
-        name.
-        """
+        """Yield the roles that need no observed service: set by the owner, or guessed from a guest's name."""
         for correction in self._added:
             yield GuestRole(
                 role=correction.role,

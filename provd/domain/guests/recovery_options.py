@@ -147,7 +147,6 @@ def _by_copies(guest: GuestCondition) -> RecoveryOption:
 
 
 def _has(guest: GuestCondition, place: Place) -> bool:
-    """Whether one of the guest's volumes is in this place."""
     return any(volume.place is place for volume in guest.volumes)
 
 

@@ -28,7 +28,6 @@ def _between(least: int, most: int) -> Callable[[int], int]:
     """Return a validator that raises `Invalid` for a number outside these inclusive limits."""
 
     def check(number: int) -> int:
-        """Return the number, or raise `Invalid` if it is out of range."""
         if not least <= number <= most:
             raise Invalid(f"must be between {least} and {most}")
         return number

@@ -24,7 +24,6 @@ from provd.domain.text.secrets import Secret
 
 
 def _words(text: str) -> frozenset[str]:
-    """Split the text at white space into a set of words."""
     return frozenset(text.split())
 
 

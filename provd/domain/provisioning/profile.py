@@ -153,9 +153,7 @@ class Profile:
     """A file in the directory `scripts` beside server-types.yaml. It runs last, as root. Empty: none."""
 
     def validation_errors(self) -> Iterator[Problem]:
-        """Yield the problems of the network, a subscription key without its repository, and too many DNS
-        servers.
-        """
+        """Yield network problems, a subscription key without its repository, and too many DNS servers."""
         for path, problem in network_problems(self.network) if self.network is not None else ():
             yield ("network", *path), problem
         if self.subscription_key and self.repositories is Repositories.NO_SUBSCRIPTION:

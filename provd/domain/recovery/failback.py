@@ -86,9 +86,7 @@ class RescuedGuest:
 
     @property
     def taken_along(self) -> set[str]:
-        """The names of the volumes that the guest kept without a backup or replica, so they can be on a
-        share.
-        """
+        """Names of the volumes that the guest kept without a backup or replica, so they can be on a share."""
         return {
             volume.name
             for volume in self.volumes

@@ -125,9 +125,7 @@ class PlannedGuest:
 
     @property
     def stays_behind(self) -> bool:
-        """Whether the guest is not rescued, because it cannot be or needs consent, and not because it is left
-        out.
-        """
+        """Whether the guest stays because its rescue is impossible or needs consent, not as one left out."""
         return self.verdict in (Verdict.NEEDS_CONSENT, Verdict.CANNOT_COME)
 
     @property
@@ -191,9 +189,7 @@ class RescuePlan:
         return self.lowers_votes or bool(self.orders().guests or self.decided_old_data)
 
     def orders(self) -> GuestOrders:
-        """Return the orders that carry out the plan, for each guest that has a source and does not stay
-        behind.
-        """
+        """Return orders that carry out the plan, for each guest that has a source and is not left behind."""
         guests = tuple(
             GuestOrder(
                 vmid=guest.vmid,

@@ -113,9 +113,7 @@ class UpdateResult:
 
     @property
     def guest_words(self) -> str:
-        """The interruptions of guests in words, like `CT 104 (files) was off for 40 s, 2 guests migrated
-        live`.
-        """
+        """Guest interruptions in words, like `CT 104 (files) was off for 40 s, 2 guests migrated live`."""
         if self.guests is None:
             return f"guests {NOT_RECORDED}"
         live = [

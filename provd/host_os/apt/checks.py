@@ -57,7 +57,6 @@ def check_obstacle(name: str, found: Updates) -> Check:
 
 
 def _no_repository(name: str) -> Check:
-    """Return the warning that a node has no repository of Proxmox VE."""
     return warning(
         "repositories",
         f"{name} has no repository of Proxmox VE, so it only gets other updates.",
@@ -136,9 +135,7 @@ def _check_plan(name: str, updates: Updates) -> Iterator[Check]:
 
 
 def apt_advice(found: Updates) -> str:
-    """Return advice for a node on which apt fails: for a downgrade, a half-purged kernel or unfinished
-    packages.
-    """
+    """Return advice for a node where apt fails: a downgrade, a half-purged kernel or unfinished packages."""
     older = ", ".join(str(package) for package in found.packages if package.is_downgrade)
     if older and not found.is_unfinished:
         return (

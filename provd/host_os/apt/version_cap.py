@@ -56,9 +56,7 @@ def offers_command(names: Iterable[str]) -> str:
 
 
 def parse_offers(output: str) -> OfferedVersions:
-    """Parse the output of `offers_command`: the available versions, the pinned packages and the kernel
-    series.
-    """
+    """Parse the output of `offers_command`: available versions, pinned packages and kernel series."""
     versions = defaultdict(list)
     for name, version in re.findall(r"(?m)^ *(\S+) \| +(\S+) \| .* Packages$", output):
         versions[name].append(version)

@@ -91,8 +91,7 @@ async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> SystemFile
     requested: set[str] = set()
 
     async def fetch(*, additions: bool) -> None:
-        """Download the listed files that fit the limits and were not requested yet, and list the skipped
-        ones.
+        """Download the listed files that fit the limits and were not requested yet, and list those skipped.
 
         Without `additions`, only those of the operator's additions are read that decide what is restored.
         """

@@ -175,8 +175,7 @@ class DailyConfigBackups:
         )
 
     def _subjects(self) -> list[str]:
-        """Return the names of the hosts that this job covers: the cluster's nodes, and hosts it has a record
-        of.
+        """Return the names of the hosts this job covers: the cluster's nodes, and hosts it has a record of.
 
         A former node stays, because its last success tells how current its configuration backup is.
         """
@@ -286,7 +285,6 @@ def _own_guests(db: Db, host: Host, present: Collection[int]) -> tuple[int, ...]
 
 
 def _lost_files_warning(host: Host, lost: Sequence[str], before: ConfigBackup) -> NewActivity:
-    """Return the warning that a host has lost essential files, which the backup `before` still has."""
     message = (
         f"{host.hostname} has lost essential files: {shown(lost)}. "
         f"provd keeps configuration backup {before.id}, which has them"

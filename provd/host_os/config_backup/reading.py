@@ -141,6 +141,5 @@ async def _first(items: Iterator[T], path: str) -> T:
 
 
 def _batches(items: Iterator[T]) -> Iterator[list[T]]:
-    """Yield the items in lists of up to `BATCH`."""
     while batch := list(islice(items, BATCH)):
         yield batch

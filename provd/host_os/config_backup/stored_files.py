@@ -110,8 +110,7 @@ class ConfigBackupFiles:
             await content.sweep(self.store, self.seal, config_backup.trees)
 
     async def convert(self) -> None:
-        """Convert the readable configuration backups of earlier releases from a tar.gz file to a tree of
-        chunks.
+        """Convert the readable configuration backups of earlier releases from tar.gz to a tree of chunks.
 
         A tar.gz file only opens as a whole.
         """

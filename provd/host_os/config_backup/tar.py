@@ -35,7 +35,6 @@ _END = bytes(tarfile.BLOCKSIZE)
 
 
 def _digest(content: bytes | SpooledContent) -> str:
-    """Return the SHA-256 of content in memory or on disk, in hexadecimal."""
     return content.digest if isinstance(content, SpooledContent) else sha256(content).hexdigest()
 
 

@@ -15,8 +15,7 @@ RESET_DEFAULT = (
 
 
 def describe(name: str, pin: Pin, failed: Mapping[str, str]) -> str:
-    """Return a message which says that the node `name` is kept on an old kernel, and what the newer one
-    lacks.
+    """Return a message that the node `name` is kept on an old kernel, and what the newer one lacks.
 
     `failed` has a node for each kernel whose trial has failed.
     """

@@ -44,9 +44,7 @@ def check_next_boot(name: str, found: NextBoot) -> list[Check]:
 
 
 def _check_boot_loader(name: str, boot: NextBoot) -> Iterator[Check]:
-    """Yield a check if the boot loader starts no kernel or an unexpected one, or cannot return to the running
-    one.
-    """
+    """Yield a check if the boot loader starts a wrong kernel or none, or cannot return to the running one."""
     if boot.starts_no_kernel:
         yield blocked(
             "boot loader",
@@ -92,9 +90,7 @@ def _check_initrd(name: str, boot: NextBoot) -> Iterator[Check]:
 
 
 def _missing_module_advice(boot: NextBoot) -> str:
-    """Return advice for a missing module: build it with DKMS, or pin the running kernel if that is another
-    one.
-    """
+    """Return advice for a missing module: build it with DKMS, or pin the running kernel if it differs."""
     pin = (
         f"To stay with the running kernel, run `proxmox-boot-tool kernel pin {boot.running}` and "
         "`proxmox-boot-tool refresh`."
@@ -198,9 +194,7 @@ def _check_passphrases(name: str, boot: NextBoot) -> Iterator[Check]:
 
 
 def _check_pending_changes(name: str, boot: NextBoot) -> Iterator[Check]:
-    """Yield a blocker for each pending SDN or network change that a reboot would apply, and for absent
-    mounts.
-    """
+    """Yield a blocker for each pending SDN or network change that a reboot applies, and for absent mounts."""
     if boot.pending_sdn:
         yield blocked(
             "SDN changes",

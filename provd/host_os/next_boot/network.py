@@ -76,9 +76,7 @@ def _management(facts: Mapping[str, Sequence[str]], file: _Interfaces) -> dict[s
 def _other_ports(
     file: _Interfaces, holders: Sequence[str], device: str, ports: Sequence[str]
 ) -> Iterator[str]:
-    """Yield a difference if the file connects the `holders` of an address to none of the running bridge
-    ports.
-    """
+    """Yield a difference if the file connects the `holders` of an address to no running bridge port."""
     bridges = file.below(device) | {device}
     running = [words[1:] for words in map(str.split, ports) if words[0] in bridges]
     wanted = file.below(*holders)

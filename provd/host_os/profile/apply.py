@@ -37,8 +37,7 @@ class HostProfiles:
         return self.server_types.path.with_name("scripts")
 
     def of(self, host: Host) -> Profile:
-        """Return a host's current profile: its own settings on top of those of its server type, if it has
-        one.
+        """Return a host's current profile: its own settings on top of its server type's, if it has one.
 
         Products other than Proxmox VE have no profile: they have other repositories and no bridge.
         """

@@ -143,9 +143,7 @@ def _interfaces(text: str, management: Management) -> tuple[Sequence[Mapping[str
 
 
 def _value(key: str, text: str) -> object:
-    """Convert the text of an interface option to its value in a profile: a list of ports, an MTU, or the
-    text.
-    """
+    """Convert the text of an interface option to its value in a profile: a port list, an MTU, or the text."""
     if key in _LISTS:
         return [] if text == "none" else text.split()
     return int(text) if key == "mtu" and text.isdecimal() else text

@@ -138,7 +138,6 @@ def _data_pools(system: SystemFiles) -> frozenset[str]:
 
 
 def _active_storages(system: SystemFiles) -> set[str]:
-    """Return the names of the Proxmox VE storages that are active on a system."""
     return {name for name, _, status in system.rows("provd/storages", 3) if status == "active"}
 
 

@@ -76,9 +76,7 @@ class Devices:
         return is_system_device(source, self.system, self.root_pool)
 
     def carry(self, mount: FstabEntry) -> FstabEntry:
-        """Adapt a mount to the new system: use the UUID for a name like /dev/sdb1, or set why it is not
-        restored.
-        """
+        """Fit a mount to the new system: use UUIDs for names like /dev/sdb1, or set why it is left out."""
         if not (mount.source + mount.target).isprintable():
             return evolve(mount, problem="its name has unreadable characters")
         if self.is_erased(mount.source):
@@ -113,9 +111,7 @@ class KeptDirectories:
         )
 
     def has(self, path: str) -> bool:
-        """Whether a path survives a rebuild, because its nearest mount point is on a data disk or file
-        server.
-        """
+        """Whether a path survives a rebuild, as its nearest mount point is on a data disk or file server."""
         return next((self.is_kept[top] for top in (path, *parents(path)) if top in self.is_kept), False)
 
 

@@ -96,8 +96,7 @@ def used_nics(system: SystemFiles) -> frozenset[str]:
 
 
 def link_files(names: Mapping[str, str], own: Files) -> Files:
-    """Return the systemd link files that pin these NIC names, given by MAC address, including the `own`
-    files.
+    """Return the systemd link files that pin these NIC names, given by MAC address, with the `own` files.
 
     udev uses only one file per NIC, so an `own` one that matches a NIC gets its name.
     """

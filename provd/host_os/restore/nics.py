@@ -67,9 +67,7 @@ async def read_nics(run: Run) -> Sequence[PhysicalNic]:
 
 
 def _new_name(udev: Mapping[str, str]) -> str:
-    """Return the name that a NIC gets without a link file, from its udev properties, or an empty text if
-    unknown.
-    """
+    """Return the name that a NIC gets without a link file, from its udev properties, or "" if unknown."""
     # Debian names USB NICs after their MAC address (73-usb-net-by-mac.link).
     policy = ("MAC",) if udev.get("ID_BUS") == "usb" else _NAME_POLICY
     derived = (udev.get(f"ID_NET_NAME_{source}") for source in policy)

@@ -155,16 +155,12 @@ class RestorePlan:
         return [driver for driver in self.drivers if driver not in lost]
 
     def needs_driver(self, path: str, among: Iterable[KernelDriver]) -> bool:
-        """Whether an old file in /etc/modprobe.d blacklists a kernel module that one of these drivers
-        replaces.
-        """
+        """Whether an old file in /etc/modprobe.d blacklists a module that one of these drivers replaces."""
         text = self.old.read(path) if path.startswith("etc/modprobe.d/") else ""
         return bool(text) and any(driver.replaces(blacklisted(text)) for driver in among)
 
     def pinned_kernel(self, release: str) -> str:
-        """Return the old system's pinned kernel version, or an empty text if there is none or it is not
-        restored.
-        """
+        """Return the old system's pinned kernel version, or "" if there is none or it is not restored."""
         version = "".join(self.old.lines(PINNED_KERNEL)[:1])
         carried = {
             package.name.removesuffix("-signed")
@@ -199,8 +195,7 @@ class RestorePlan:
         ]
 
     def links(self, former: Mapping[int, str]) -> Sequence[IPAddress]:
-        """Return those of the restored `addresses` that were corosync links, in the order of the link
-        numbers.
+        """Return those of the restored `addresses` that were corosync links, ordered by link number.
 
         `former` has the address or host name of each old link.
         """
@@ -210,9 +205,7 @@ class RestorePlan:
 
     @property
     def profile_names(self) -> set[str]:
-        """The names of the interfaces that the network of the profile defines or builds on, without VLAN
-        suffixes.
-        """
+        """Names of the interfaces that the profile's network defines or builds on, without VLAN suffixes."""
         return {
             name.partition(".")[0]
             for interface in self.profile.network or ()
@@ -242,8 +235,7 @@ class RestorePlan:
 
     @property
     def kernel_arguments(self) -> Sequence[str]:
-        """The old kernel arguments that are restored: none for a clean system, or if the profile sets its
-        own.
+        """The old kernel arguments to restore: none for a clean system, or if the profile sets its own.
 
         Those with special characters, and blacklists for the sake of lost drivers, are left out.
         """
@@ -325,8 +317,7 @@ class RestorePlan:
         return ""
 
     def _has_targets(self, path: str, release: str, depth: int) -> bool:
-        """Whether all that a file needs is restored: a unit's programs, a timer's service, or a link's
-        target.
+        """Whether all a file needs is restored: a unit's programs, a timer's service, or a link's target.
 
         It follows these up to `depth` levels.
         """
@@ -367,9 +358,7 @@ class RestorePlan:
         )
 
     def _is_configured(self, path: str) -> bool:
-        """Whether the profile or the host's options set what this file configures, so that it is not
-        restored.
-        """
+        """Whether the profile or the host's options set what this file configures, so it is not restored."""
         profile = self.profile
         named: Mapping[str, object] = {
             FileTopic.INTERFACES: profile.network,
@@ -407,9 +396,7 @@ class RestorePlan:
         return exists and is_other and topic is FileTopic.ADDITIONS and not _ANY_RELEASE.fullmatch(path)
 
     def _restored_paths(self, new: SystemFiles) -> Sequence[str]:
-        """Return the paths of the old files that are restored, without those that the new system's packages
-        own.
-        """
+        """Return the paths of the old files to restore, without those that the new system's packages own."""
         packaged = set(new.lines("provd/packaged")) - new.defaults.keys()
         # The key of a source may belong to a package. The new system keeps its own version of that.
         packaged |= set(self.old.lines("provd/packaged")) & (new.defaults.keys() | new.files.keys())
@@ -420,8 +407,7 @@ class RestorePlan:
         ]
 
     def surplus_sources(self, new: SystemFiles) -> Sequence[str]:
-        """Return the installer's apt source files that the old system did not have, so that they can be
-        removed.
+        """Return the installer's apt source files that the old system lacked, so that they can be removed.
 
         There are none unless all official sources of the old system are restored.
         """

@@ -177,9 +177,7 @@ def _lost_lines(plan: RestorePlan, stanzas: Iterable[interfaces.Stanza]) -> Iter
 
 
 def _add_mounts(plan: RestorePlan, preview: RestorePreview) -> None:
-    """Add to the preview which mounts and encrypted volumes are restored or lost, and lost root mount
-    options.
-    """
+    """Add restored and lost mounts and encrypted volumes, and lost root mount options, to the preview."""
     needed = (plan.guest_directories | mounts.storage_directories(plan.old)) - {mounts.LOCAL}
     root = ",".join(options for _, target, _, options in plan.old.rows("etc/fstab", 4) if target == "/")
     own = [

@@ -12,8 +12,6 @@ _NETWORK_FILES = ("etc/network/interfaces", "etc/resolv.conf")
 
 
 def of_settings(node: str, settings: SystemFiles, storages: Collection[Storage]) -> list[Service]:
-    """Return the network services that a node uses, from its network files, DNS settings, mounts and
-    storages.
-    """
+    """Return the network services a node uses, from its network files, DNS settings, mounts and storages."""
     shares = [(mount.source, unescape(mount.target)) for mount in mounts(settings)]
     return services.of_node(node, "\n".join(map(settings.read, _NETWORK_FILES)), shares, storages)

@@ -79,8 +79,7 @@ def _active(system: SystemFiles, path: str) -> str:
 
 
 def kernel_arguments(system: SystemFiles) -> Sequence[str]:
-    """Return the arguments of the running kernel, followed by others that the boot loader has for the next
-    boot.
+    """Return the arguments of the running kernel, then others that the boot loader has for the next boot.
 
     Those that belong to the installation, like `root=`, are left out.
     """

@@ -78,8 +78,7 @@ class Alerting:
             await trio.sleep(EVERY)
 
     async def evaluate(self, find: Callable[[], Sequence[Finding]]) -> None:
-        """Compare the current alerts with the recorded ones, and save each change that has outlasted its
-        grace period.
+        """Compare current and recorded alerts, and save each change that has outlasted its grace period.
 
         An alert that begins, gets worse or ends is logged, so that it is notified.
         """
@@ -132,8 +131,7 @@ class Alerting:
     def _transitions(
         self, alerts: Mapping[str, Alert], unseen: Sequence[Unseen]
     ) -> Iterator[tuple[str, Transition]]:
-        """Yield the ID and transition of each alert that has begun, got worse, got better or ended since it
-        was recorded.
+        """Yield ID and transition of each alert that began, worsened, improved or ended since last recorded.
 
         Alerts of a node that is missing or being worked on are skipped. Nothing improves soon after a start,
         or while `unseen` hides it.
@@ -250,7 +248,6 @@ class Alerting:
 
 
 def _write(alarms: Mapping[str, Alarm], notes: Sequence[NewActivity], change: Change) -> None:
-    """Replace the stored alarms, and add the notes to the activity log."""
     notifications.replace_alarms(change.db, alarms)
     for note in notes:
         change.note(note)

@@ -90,9 +90,7 @@ class Unseen:
     """If set, only an alert that was notified with this fact is meant."""
 
     def hides(self, alarm: Alarm) -> bool:
-        """Whether the alarm matches this name, subject and fact, so that it must not count as improved or
-        solved.
-        """
+        """Whether the alarm matches this name, subject and fact, so it cannot count as improved or solved."""
         is_meant = self.name in (None, alarm.name) and self.subject in (None, alarm.subject)
         return is_meant and (self.fact is None or self.fact in alarm.facts)
 
@@ -105,9 +103,7 @@ CHECK_PROVD = Action(label="Check provd", href="/doctor", command="provd doctor"
 
 
 def host_action(host: Host, label: str, command: str, part: str = "", advice: str = "") -> Action:
-    """Return an action that opens the host's page at the anchor `part`, or runs `provd host COMMAND
-    HOSTNAME`.
-    """
+    """Return an action that opens the host's page at anchor `part`, or runs `provd host COMMAND HOSTNAME`."""
     return Action(
         label=label,
         href=f"/hosts/{host.id}{part}",
@@ -155,7 +151,6 @@ def _next_step(host: Host | None, reading: Reading, *, was_rescued: bool, may_st
 
 
 def _rescue(host: Host, advice: str) -> Action:
-    """Return the action that rescues the guests of the host."""
     return host_action(host, "Rescue its guests…", "recover", "#rescue", advice)
 
 
@@ -169,8 +164,7 @@ def with_guests(message: str, reading: Reading) -> str:
 
 
 def _way_to_quorum(reports: Collection[NodeReport]) -> Action:
-    """Return the action for a cluster without quorum: rescue or replace the one dead node, else check the
-    cluster.
+    """Return the action for a lost quorum: rescue or replace the one dead node, else check the cluster.
 
     A rescue can lower the votes if only those of one dead node are missing.
     """
@@ -193,8 +187,7 @@ def lacks_only_quorum(readings: Collection[Reading]) -> bool:
 
 
 def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
-    """Yield the alerts for nodes that are missing, degraded or unchecked, for outdated moves, and for a lost
-    quorum.
+    """Yield alerts for missing, degraded or unchecked nodes, for outdated moves, and for a lost quorum.
 
     A host whose operation has failed is left out, because that failure explains more than its absence.
     """
@@ -267,9 +260,7 @@ def outdated(reason: str) -> Alert:
 
 
 def _of_node(report: NodeReport) -> Alert:
-    """Return the alert for one node that is not online, is degraded or cannot be checked, with the fitting
-    action.
-    """
+    """Return the alert for a node that is not online, is degraded or cannot be checked, with its action."""
     host = report.host
     reading = report.reading
     status = report.health.status

@@ -103,8 +103,7 @@ def _is_usable(device: _Device, devices: Sequence[_Device], states: Mapping[str,
 
 
 def _unbootable(disk: str, usable: Sequence[_Device], devices: Sequence[_Device]) -> UnbootableDisk:
-    """Describe a disk that cannot boot, with a partition on it that could be set up for booting, if there is
-    one.
+    """Describe a disk that cannot boot, with a partition on it that could be set up for booting, if any.
 
     The partition is named by its PARTUUID: the advice may be followed after a reboot, when /dev/sdb2 is
     another one.

@@ -1,6 +1,4 @@
-"""The alert for a clock that differs from the cluster's, which holds back installations and scheduled
-updates.
-"""
+"""Alert for a clock that differs from the cluster's, which holds back installations and scheduled updates."""
 
 from collections.abc import Iterator
 
@@ -9,9 +7,7 @@ from provd.monitoring.health.alerts import CHECK_PROVD, Alert, Finding, Unseen
 
 
 def of_clock(check: Check, *, is_compared: bool) -> Iterator[Finding]:
-    """Yield an alert if the clock check is blocked, or `Unseen` if the clock was not compared with the
-    cluster.
-    """
+    """Yield an alert if the clock check blocks, or `Unseen` if no comparison with the cluster was made."""
     if not is_compared:
         yield Unseen(name="clock")
     elif check.result is Result.BLOCKED:

@@ -66,8 +66,7 @@ class GuestList:
             await trio.sleep(EVERY)
 
     async def read(self) -> None:
-        """Read the list of guests if the cluster has quorum, and refresh open pages if it has changed or was
-        old.
+        """Read the guest list if the cluster has quorum, and refresh open pages if it changed or was old.
 
         After a failure, the last list stays and grows old. The watch of the nodes reports the cause.
         """

@@ -46,9 +46,7 @@ class NodeHistory:
         return sorted(spans, key=lambda span: span.since)
 
     def note(self, readings: Mapping[str, Reading], at: datetime) -> None:
-        """Record an observation in memory: extend each node's open span, and begin a new one if its presence
-        has changed.
-        """
+        """Record an observation in memory: extend each node's open span; begin one if presence changes."""
         at = at.replace(microsecond=at.microsecond // 1000 * 1000)  # The database keeps milliseconds.
         before = self._open if self.is_watching(at) else {}
         self._open = {}

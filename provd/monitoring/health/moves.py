@@ -16,8 +16,7 @@ Waiting = Mapping[str, tuple[HostId, Move]]
 
 
 def waiting_for_hardware(db: Db) -> Waiting:
-    """Return the hosts that should be off because their move waits for new hardware, as ID and move by host
-    name.
+    """Return the hosts that should be off as their move waits for new hardware, as ID and move by host name.
 
     Read this before the poll, whose answer can otherwise be from before the shutdown.
     """
@@ -31,9 +30,7 @@ def waiting_for_hardware(db: Db) -> Waiting:
 
 
 def running_again(waiting: Waiting, found: Poll) -> Iterator[NewActivity]:
-    """Yield a warning for each waiting host that the poll has found running, which makes its prepared move
-    outdated.
-    """
+    """Yield a warning for each waiting host that the poll found running, which outdates its prepared move."""
     for name, (host_id, move) in waiting.items():
         if found.contact(name) in (Contact.ONLINE, Contact.CUT_OFF):
             yield NewActivity(

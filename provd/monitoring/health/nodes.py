@@ -28,9 +28,7 @@ _FOR_A_NODE_THAT_IS_OFF = (Kind.REPLACE, Kind.DECOMMISSION, Kind.WIPE)
 
 @frozen(kw_only=True)
 class NodeReport:
-    """What provd knows about one node: its last reading, its health, its updates and its configuration
-    backup.
-    """
+    """What provd knows about one node: its last reading, health, updates and configuration backup."""
 
     name: str
     host: Host | None
@@ -57,8 +55,7 @@ class NodeReport:
 
 
 def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState, Host | None]]:
-    """Combine each reading with the node's operation and maintenance into its state, and return that with its
-    host, by name.
+    """Return each node's state, from its reading, operation and maintenance, with its host, by name.
 
     Nodes that have left the cluster for good are left out.
     """
@@ -119,9 +116,7 @@ def reports(db: Db, unsaved: Mapping[str, Reading] | None = None) -> Mapping[str
 
 
 def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
-    """Build the report of one node: its health and, for a registered host, its updates, configuration backup,
-    move and rescue.
-    """
+    """Build a node's report: health and, if it has a host, updates, configuration backup, move and rescue."""
     name = state.name
     health = health_of(state)
     ended = ended_support(state.reading.release, now())

@@ -25,8 +25,7 @@ LONG_COVERED = timedelta(days=1)
 def of_background_jobs(
     statuses: Collection[JobStatus], hosts: Collection[Host], others: Collection[Finding]
 ) -> Iterator[Finding]:
-    """Yield an alert for each overdue background job, unless one of the `others` or another job already names
-    the cause.
+    """Yield an alert per overdue background job, unless one of the `others` or another job names the cause.
 
     Other jobs that are not on time yield `Unseen`, because only a success ends such an alert.
     """
@@ -57,8 +56,7 @@ def of_background_jobs(
 
 
 def of_operations(active: Collection[Operation], nodes: Collection[str], at: datetime) -> Iterator[Finding]:
-    """Yield an alert for each operation on one of `nodes` that has run for `LONGEST_OPERATION`, and `Unseen`
-    for paused ones.
+    """Yield an alert per operation on `nodes` that has run for `LONGEST_OPERATION`, or `Unseen` if paused.
 
     An operation defers the background jobs of its node, so it must not last for ever in silence.
     """
@@ -103,8 +101,7 @@ def of_maintenance(reports: Collection[NodeReport], at: datetime) -> Iterator[Al
 
 
 def _explained_by(alert: Alert) -> list[tuple[str, str]]:
-    """Return the causes that this alert accounts for, as pairs of an entry of a job's `covered_by` and a
-    subject.
+    """Return the causes that this alert explains, as pairs of an entry of a job's `covered_by` and a subject.
 
     An alert about several nodes has them as facts.
     """

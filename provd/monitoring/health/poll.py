@@ -59,17 +59,14 @@ class Poll:
         """
 
         def rank(answer: NodeAnswer) -> tuple[bool, bool, int]:
-            """Return the sort key of an answer: its quorum, whether its list is confirmed, and how many nodes
-            are.
-            """
+            """Return an answer's sort key: quorum, whether its list is confirmed, and how many nodes are."""
             online = self._confirmed(answer)
             return answer.status.quorate, online == answer.online, len(online)
 
         return max(self.answers.values(), key=rank, default=None)
 
     def _confirmed(self, answer: NodeAnswer) -> frozenset[str]:
-        """Return those nodes that the answer calls online and that can be trusted to be: with quorum, all of
-        them.
+        """Return the nodes that the answer calls online and that can be trusted to be: with quorum, all.
 
         Without quorum, its list can be old (see `Cluster.is_frozen`), so only running nodes that do not
         contradict it count.
@@ -108,9 +105,7 @@ async def poll(connection: ClusterConnection, before: ClusterStatus | None = Non
     nodes = connection.remembered()
 
     async def ask(avoid: Collection[str], before: ClusterStatus | None = None) -> None:
-        """Record the cluster status from any node not in `avoid`, and the HA maintenance unless the status is
-        like `before`.
-        """
+        """Record the cluster status from a node not in `avoid` and, if unlike `before`, HA maintenance."""
         reached = await connection.reach(avoid=avoid, before=before)
         api = reached.api
         status = reached.status
@@ -160,5 +155,4 @@ async def poll(connection: ClusterConnection, before: ClusterStatus | None = Non
 
 
 def _is_fully_online(status: ClusterStatus) -> bool:
-    """Whether the cluster has quorum and all its nodes are online."""
     return status.quorate and all(node.online for node in status.nodes)

@@ -80,9 +80,7 @@ class SshChecks:
         background_jobs = self.app_state.background_jobs
 
         async def read(name: str) -> None:
-            """Read the pools and then the boot disks of one node, unless deferred, and report to their
-            background jobs.
-            """
+            """Read a node's pools, then its boot disks, unless deferred, and report to their jobs."""
             async with limit:
                 if not node_deferral(self.app_state.store, name):
                     await background_jobs.report(POOLS, name, error=await self._read_pools(name))
@@ -112,9 +110,7 @@ class SshChecks:
         return name in self._outdated or (self._last(name).pools_at is None and not record.failures)
 
     def _wants_boot(self, name: str, record: Record) -> bool:
-        """Whether to read the node's boot disks early: too few could boot, and the last attempt is `AGAIN`
-        old.
-        """
+        """Whether to read a node's boot disks early: too few could boot, and the last try is `AGAIN` old."""
         is_old = now() - (record.tried_at or record.due_since) >= boot_disks.AGAIN
         return is_old and self._last(name).boot_gap is not None
 

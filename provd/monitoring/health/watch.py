@@ -98,13 +98,10 @@ class NodeWatch:
 
     @property
     def _survey(self) -> Survey | None:
-        """The latest survey of the cluster, or None if there is none."""
         return self.monitor.last.survey if self.monitor.last is not None else None
 
     def _current(self) -> Mapping[str, Reading]:
-        """Return the current reading of each node: from memory if they could not be saved, else from the
-        database's cache.
-        """
+        """Return each node's current reading: from memory if saving failed, else from the database cache."""
         return self._in_memory or self.app_state.store.read_cached(node_readings.everyone)
 
     def reports(self) -> Mapping[str, nodes.NodeReport]:
@@ -192,9 +189,7 @@ class NodeWatch:
                     await changed.wait()
 
     async def check_everything(self) -> None:
-        """Check everything now, for an operator who asks: the cluster, SSH, the nodes, their pools and the
-        infrastructure guests.
-        """
+        """Check the cluster, SSH, nodes, pools and infrastructure guests now, at an operator's request."""
         lost = lost_votes(self._current())
         async with trio.open_nursery() as nursery:
             nursery.start_soon(partial(self.monitor.observe, check_ssh=True))
@@ -210,9 +205,7 @@ class NodeWatch:
         return {operation.id for operation in self.app_state.store.read_cached(operations.active)}
 
     def _is_calm(self) -> bool:
-        """Whether no operation is active, and neither the last survey nor the last poll has found HA
-        maintenance.
-        """
+        """Whether no operation is active, and neither the last survey nor poll has found HA maintenance."""
         survey = self._survey
         if survey is None or survey.ha_maintenance != frozenset() or self._active():
             return False
@@ -313,9 +306,7 @@ class NodeWatch:
                 await self._update(name, partial(self._as_surveyed, name))
 
     def _as_surveyed(self, name: str, old: Reading) -> Reading:
-        """Return the node's reading with its release and guests from the latest survey, or unchanged if that
-        lacks the node.
-        """
+        """Return the node's reading with release and guests from the latest survey, if that has the node."""
         survey = self._survey
         if survey is None or survey.cluster is None or (node := survey.cluster.node(name)) is None:
             return old
@@ -326,7 +317,6 @@ class NodeWatch:
 
 
 def _write(change: Change, readings: Mapping[str, Reading], notes: list[NewActivity]) -> list[NewActivity]:
-    """Replace the stored readings, add the notes to the activity log, and return the notes."""
     node_readings.replace_all(change.db, readings)
     for note in notes:
         change.note(note)
@@ -342,9 +332,7 @@ def _activity(name: str, host: Host | None, note: Note) -> NewActivity:
 
 
 def _missing_note(host: Host | None, reading: Reading, health: Health, warning: str) -> Note:
-    """Return the notification that a node is offline or cannot be checked, with its guests, the quorum and
-    the next step.
-    """
+    """Return the note that a node is offline or cannot be checked, with its guests, quorum and next step."""
     event = Event.NODE_OFFLINE if health.status is Status.OFFLINE else Event.NODE_UNCHECKED
     quorum = "" if reading.quorate else " No node that provd reaches has quorum."
     message = with_guests(health.message, reading)
@@ -365,8 +353,7 @@ def _after_poll(
     at: datetime,
     warning_of: Callable[[str, Reading], str],
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
-    """Return the new readings after a poll, and the activity rows for nodes that have gone missing or come
-    back.
+    """Return the new readings after a poll, and the activity rows for nodes that went missing or came back.
 
     A missing node is notified from the second poll on, unless its absence is expected or it is `deferred`.
     `known` names the nodes if none has answered.
@@ -402,9 +389,7 @@ def _after_poll(
 
 
 def _seen(name: str, old: Reading, found: Poll, at: datetime) -> Reading:
-    """Return the node's reading updated from a poll: its contact, since when it is away, the quorum and HA
-    maintenance.
-    """
+    """Return the node's reading updated from a poll: contact, start of absence, quorum and HA maintenance."""
     contact = found.contact(name)
     best = found.best
     if best is None and old.contact is Contact.UNLISTED:
@@ -422,8 +407,9 @@ def _seen(name: str, old: Reading, found: Poll, at: datetime) -> Reading:
 
 
 def _is_news(reading: Reading, status: Status, at: datetime) -> bool:
-    """Whether a missing node's status deserves a notification: it has lasted for `GRACE` and was not notified
-    yet. A node that was removed from the cluster gets none.
+    """Whether a missing node's status deserves a notification: it lasted `GRACE` and was not notified yet.
+
+    A node that was removed from the cluster gets none.
     """
     is_told = reading.announced in (status, Status.OFFLINE) or reading.contact is Contact.UNLISTED
     return not is_told and abs(at - (reading.away_since or at)) >= GRACE
@@ -432,8 +418,9 @@ def _is_news(reading: Reading, status: Status, at: datetime) -> bool:
 def _after_update(
     db: Db, before: Mapping[str, Reading], *, name: str, update: Update
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
-    """Apply `update` to one node's reading, and return all readings and the activity rows for what has
-    changed. An unknown node changes nothing.
+    """Apply `update` to one node's reading, and return all readings and the activity rows for what changed.
+
+    An unknown node changes nothing.
     """
     if (known := nodes.states(db, before).get(name)) is None:
         return dict(before), []

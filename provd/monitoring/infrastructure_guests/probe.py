@@ -48,9 +48,7 @@ async def locate(run: Run, node: str, services: Collection[Service]) -> list[Ser
         return sorted(line.partition(" ")[2] for line in facts[fact] if line.startswith(f"{subject} "))
 
     def located(service: Service) -> Service:
-        """Return the service with its resolved addresses, its MAC addresses or else its router, and whether
-        it needs DNS.
-        """
+        """Return the service with resolved addresses, MACs or else router, and whether it needs DNS."""
         service = evolve(
             service, resolved=frozenset(map(canonical_ip, values("address", service.host))) - {""}
         )

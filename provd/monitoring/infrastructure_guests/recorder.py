@@ -80,7 +80,6 @@ class InfrastructureRecorder:
 
     @property
     def _survey(self) -> Survey | None:
-        """The latest survey of the cluster, or None if there is none."""
         return self.monitor.last.survey if self.monitor.last is not None else None
 
     def _subjects(self) -> Sequence[str]:
@@ -94,17 +93,13 @@ class InfrastructureRecorder:
         return ("",) if has_guests and self.admin.key is not None else ()
 
     def _deferral(self, subject: str) -> str:
-        """Return why the job has to wait (an operation runs, or the state of the cluster forbids it), or an
-        empty text.
-        """
+        """Return why the job has to wait (an operation runs, or the cluster's state forbids it), or ""."""
         if any(not operation.paused for operation in self.app_state.store.read_cached(operations.active)):
             return "an operation runs"
         return cluster_deferral(self.app_state.store, subject)
 
     def _is_wanted(self, _subject: str, _record: Record) -> bool:
-        """Whether the job should run early, because the guests or storages have changed since the last
-        attempt.
-        """
+        """Whether the job should run early, because guests or storages changed since the last attempt."""
         return self._survey is not None and _outline(self._survey) != self._seen
 
     async def _attempt(self, _subject: str = "") -> str:
@@ -319,7 +314,5 @@ def _outline(survey: Survey) -> Hashable:
 
 
 def _names(record: InfrastructureGuests) -> list[str]:
-    """Return the sorted descriptions of the infrastructure guests, without those that are only guessed from
-    their name.
-    """
+    """Return the sorted descriptions of the infrastructure guests, without those only guessed by name."""
     return sorted({str(server) for server in record.all if server.proof is not RoleEvidence.NAME})

@@ -33,9 +33,7 @@ def server_in(url: Secret) -> str | None:
 
 
 def _has_server(parts: SplitResult, host: str, mode: str) -> bool:
-    """Whether the host part of a notification URL names a server, and not a token or a topic of a public
-    service.
-    """
+    """Whether a notification URL's host part names a server, not a token or topic of a public service."""
     has_more = bool(parts.username or parts.path.strip("/"))
     if parts.scheme in ("ntfy", "ntfys"):
         return mode.lower() == "private" if mode else has_more or "." in host

@@ -104,9 +104,7 @@ TEST = Message(
 
 
 def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> News:
-    """Turn a row of the activity log into a notification item, with a title, a text and a link to the
-    dashboard.
-    """
+    """Turn an activity row into a notification item, with a title, a text and a link to the dashboard."""
     topic = TOPICS[Event(line.event)]
     name = operation.hostname if operation is not None else line.hostname
     text = line.message

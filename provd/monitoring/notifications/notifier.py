@@ -81,8 +81,9 @@ def read_targets(config: Config, credentials: Path | None) -> Sequence[Recipient
 
 
 def read_target(name: str, section: NotifyTarget, credentials: Path | None) -> Recipient:
-    """Build a notification target, reading its URL or webhook secret from the section, a file or a systemd
-    credential. Raises `ConfigError`.
+    """Build a target, reading its URL or webhook secret from the section, a file or a systemd credential.
+
+    Raises `ConfigError`.
     """
     key = None
     credential = f"notify-{name}"
@@ -181,8 +182,7 @@ class Notifier:
         self._works.notify()
 
     def _outbox(self, target: Recipient, before: Recipient | None) -> Outbox:
-        """Return the outbox for a target: the existing one if it is the same as `before`, else a new one that
-        continues its progress.
+        """Return a target's existing outbox if it equals `before`, else a new one that keeps the progress.
 
         Other topics begin now, unless something is undelivered. Another URL may be another person, so it gets
         the existing problems again.
@@ -356,8 +356,9 @@ def document_of(news: News) -> Mapping[str, object]:
 
 
 def _alert_of(line: Activity) -> Mapping[str, str] | None:
-    """Return the alert's part of a webhook payload: its ID, name and subject, and whether it began, got worse
-    or ended. Return None if the row is about no alert.
+    """Return the alert part of a webhook payload: ID, name, subject, and whether it began, worsened or ended.
+
+    Return None if the row is about no alert.
     """
     name, _, subject = line.alert_id.partition(":")
     if line.event in ENDS:

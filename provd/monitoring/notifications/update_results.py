@@ -20,9 +20,7 @@ _ROLLOUT_ENDS = (Event.CLUSTER_ROLLOUT_DONE, Event.CLUSTER_SCHEDULE_FAILED, Even
 
 
 def with_result(db: Db, news: News) -> News:
-    """Return the item with the results appended to its text if it is about the end of an update, a reboot or
-    a rollout.
-    """
+    """Return the item with results in its text if it reports the end of an update, reboot or rollout."""
     number = news.line.operation_id
     lines = []
     if news.event in (Event.OPERATION_DONE, Event.OPERATION_FAILED) and number is not None:
@@ -40,7 +38,6 @@ def _listed(attempts: Sequence[UpdateAttempt]) -> list[str]:
     """
 
     def are_back(attempt: UpdateAttempt) -> bool:
-        """Whether no guest has stayed down after this attempt."""
         return all(guest.interruption is not Interruption.NOT_BACK for guest in attempt.result.guests or ())
 
     lines = [

@@ -28,9 +28,7 @@ def parse_key(secret: Secret) -> bytes:
 
 
 def signature(key: bytes, message_id: str, timestamp: int, body: bytes) -> str:
-    """Return the Standard Webhooks signature of a message: `v1,` and the HMAC-SHA256 of ID, timestamp and
-    body in base64.
-    """
+    """Return the Standard Webhooks signature: `v1,` and the base64 HMAC-SHA256 of ID, timestamp and body."""
     signed = b".".join([message_id.encode(), str(timestamp).encode(), body])
     return f"v1,{base64.b64encode(hmac.digest(key, signed, hashlib.sha256)).decode()}"
 

@@ -147,9 +147,7 @@ class MachineAdder:
         return planned or RootSystem.on_one_disk(self.config.install.filesystem)
 
     def proposal(self, host: Host, inspection: Inspection) -> Proposal:
-        """Propose a root file system for the inspected machine, based on the configuration and the other
-        nodes.
-        """
+        """Propose a root file system for the inspected machine, from the configuration and other nodes."""
         server_type = self.server_types.of(host)
         layouts = self.app_state.store.read(lambda db: layouts_to_follow(db, self.config, server_type, host))
         return propose(self.configured_system(host), layouts if self.access.joins(host) else (), inspection)

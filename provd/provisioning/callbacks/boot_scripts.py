@@ -151,9 +151,7 @@ class BootScripts:
         return _Offer(operation, elsewhere or self._installer_access.base_url(operation), live_only=False)
 
     def _form(self, operation: Operation, version: IpxeVersion | None) -> scripts.InitrdForm:
-        """Choose how the iPXE script loads the installer: via the live system, or in a form that iPXE
-        supports.
-        """
+        """Choose how the iPXE script loads the installer: via the live system, or in a form iPXE supports."""
         if self._config.proxmox.installer_url:
             return (
                 scripts.InitrdForm.SEPARATE
@@ -247,7 +245,6 @@ class BootScripts:
         return scripts.listed_script(mac)
 
     def _report(self, host: Host, hop: Hop, message: str, address: str, loader: str = "") -> None:
-        """Record a contact from the host in its boot progress."""
         self._on_contact(BootContact(mac=host.mac, hop=hop, message=message, address=address, loader=loader))
 
 

@@ -58,8 +58,9 @@ class DiskReports:
     _warnings: RateLimit = Factory(lambda: RateLimit(burst=1, seconds=600))
 
     def selection(self, db: Db, active: ActiveHost) -> DiskSelection:
-        """Return the operation's stored selection of disks to erase, or else derive one from the install
-        plan. So a rebuild that an older provd has started gets the disks that its checks have shown.
+        """Return the operation's stored selection of disks to erase, or derive one from the install plan.
+
+        So a rebuild that an older provd has started gets the disks that its checks have shown.
         """
         if (stored := disk_selections.find(db, active.operation.id)) is not None:
             return stored
@@ -70,7 +71,6 @@ class DiskReports:
         return DiskSelection.shown(() if isinstance(plan, NoPlan) else plan.disks, known)
 
     def _read(self, active: ActiveHost) -> DiskSelection:
-        """Read the operation's current disk selection from the database."""
         return self.app_state.store.read(lambda db: self.selection(db, active))
 
     def network_entries(self, active: ActiveHost) -> tuple[int, ...]:
@@ -130,8 +130,9 @@ class DiskReports:
             )
 
     async def selection_for_answer(self, active: ActiveHost) -> DiskSelection:
-        """Return the disk selection for the answer file, after a short wait for the disk list and the
-        operator. Both waits together are shorter than the installer waits for its answer file.
+        """Return the answer file's disk selection, after a short wait for the disk list and the operator.
+
+        Both waits together are shorter than the installer waits for its answer file.
         """
 
         def is_complete(now: DiskSelection) -> bool:
@@ -146,7 +147,6 @@ class DiskReports:
         return self._read(active)
 
     async def _wait(self, active: ActiveHost, done: Callable[[DiskSelection], bool], seconds: float) -> None:
-        """Wait until `done` is true for the disk selection, or until `seconds` have passed."""
         with trio.move_on_after(seconds):
             while not done(self._read(active)):
                 await self.app_state.change_signal.next().wait()
@@ -220,9 +220,7 @@ class DiskReports:
         """
 
         def write(change: Change) -> DiskSelection:
-            """Store the new selection, extend the deadline at the first question to the operator, and log
-            changes.
-            """
+            """Store the new selection, extend the deadline at the first operator prompt, and log changes."""
             host = hosts.get(change.db, active.host.id)
             if (
                 not self.app_state.offers_installer(host)
@@ -363,5 +361,4 @@ def _listed(disks: Sequence[Disk]) -> str:
 
 
 def _note(change: Change, host: Host, event: Event, message: str, level: Level = Level.INFO) -> None:
-    """Add an entry for the host to the activity log."""
     change.note(NewActivity(event=event, message=message, level=level, host_id=host.id))

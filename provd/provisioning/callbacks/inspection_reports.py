@@ -46,9 +46,10 @@ class InspectionReports:
     wipe_reports: WipeReports
 
     async def report(self, host_id: HostId, token: Secret, body: bytes, address: str) -> str:
-        """Authenticate an inspection report, record the first one, and tell the live system to `wait` or
-        `boot`. It boots once an installer or another live task is ready for it. Raises `MachineRefused`,
-        which ends its task.
+        """Authenticate an inspection report, record the first, and tell the live system to `wait` or `boot`.
+
+        It boots once an installer or another live task is ready for it. Raises `MachineRefused`, which ends
+        its task.
         """
         read = self.app_state.store.read
         operation_id = read(lambda db: inspections.latest(db, host_id))

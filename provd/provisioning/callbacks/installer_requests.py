@@ -230,9 +230,7 @@ class InstallerRequests:
         doubt = route_warning(machine, nic, self._mac_of(address)) if plan.address is None else None
 
         def disarm(change: Change) -> None:
-            """Record that the answer file is sent, which ends the offer of the installer, and store it
-            encrypted.
-            """
+            """Record that the answer file is sent, which ends the installer offer, and store it encrypted."""
             # Check again inside the transaction: only one of several parallel requests succeeds.
             armed = self._may_be_answered(hosts.get(change.db, host.id), State.PXE_BOOTED)
             if not armed or not operations.get(change.db, operation.id).active:
@@ -331,13 +329,10 @@ class InstallerRequests:
         )
 
     def _report(self, host: Host, hop: Hop, message: str, address: str = "") -> None:
-        """Record a contact from the host in its boot progress."""
         self._on_contact(BootContact(mac=host.mac, hop=hop, message=message, address=address))
 
     def _may_be_answered(self, host: Host, state: State) -> bool:
-        """Whether the host is in `state` and may still get an answer file, because its operation has not
-        ended.
-        """
+        """Whether the host is in `state` and may still get an answer file, as its operation has not ended."""
         if state is State.PXE_BOOTED and self._app_state.boots(host) is not Boots.INSTALLER:
             return False
         return host.state is state and not self._app_state.withholds(host.id)

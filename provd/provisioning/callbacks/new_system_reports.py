@@ -47,8 +47,7 @@ class NewSystemReports:
     parsers: trio.CapacityLimiter
 
     async def installed(self, host_id: HostId, token: Secret, body: bytes) -> None:
-        """Handle the installer's final report: mark the host as installed, and store its SSH host keys and
-        disks.
+        """Handle the installer's final report: mark the host installed and store its SSH host keys and disks.
 
         It fails the operation if the installer used the wrong disks or management NIC. Since Proxmox VE 9.2
         the token is in the report, before that in the URL.
@@ -63,9 +62,7 @@ class NewSystemReports:
         names_disks = any(disk.system for disk in disks)
 
         def write(change: Change) -> Host:
-            """Advance the host's state, and on the first report store its keys and hardware and log what is
-            missing.
-            """
+            """Advance the host's state; on the first report, store keys and hardware, log what is missing."""
             before = hosts.get(change.db, host_id).state
             host = change.fact(
                 host_id,
@@ -125,16 +122,12 @@ class NewSystemReports:
             )
 
     async def phoned_home(self, host_id: HostId, token: Secret, body: bytes) -> None:
-        """Handle the report of the first-boot script: advance the host's state, and store its address and
-        hardware.
-        """
+        """Handle the first-boot script's report: advance the host's state, and store address and hardware."""
         active = authenticated_host(self.app_state, host_id, token, self.tokens.machine)
         call = await trio.to_thread.run_sync(parse_phone_home, body, limiter=self.parsers)
 
         def write(change: Change) -> None:
-            """Advance the host's state, and on the first report store the address, hardware and missing host
-            keys.
-            """
+            """Advance the host's state; on the first report store address, hardware and missing host keys."""
             before = hosts.get(change.db, host_id).state
             host = change.fact(host_id, Fact.PHONED_HOME, f"the new system reported from {call.ip}")
             if before is host.state:

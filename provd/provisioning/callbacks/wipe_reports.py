@@ -122,8 +122,9 @@ class WipeReports:
         return answer
 
     def check_machine(self, host: Host, info: LiveInfo, address: str) -> None:
-        """Raise `MachineRefused`, and log a warning, if the live system does not run on the machine of
-        `host`. Anyone can use its MAC address.
+        """Raise `MachineRefused` and log a warning if the live system does not run on the machine of `host`.
+
+        Anyone can use its MAC address.
         """
         links = [link.mac for link in info.links]
         known = self.app_state.store.read(lambda db: identities.get(db, host.id)).known
@@ -235,7 +236,6 @@ def _progress_message(old: WipedDisk, new: WipedDisk) -> str | None:
 
 
 def _describe_machine(host: Host, wipe: Wipe) -> NewActivity:
-    """Build the log entry that describes the machine that runs the live system, and its disks."""
     machine = wipe.machine.described if wipe.machine is not None else "unknown"
     disks = wipe.described(*DiskState) or "none"
     message = f"the machine runs the live system: {machine}; disks: {disks}"

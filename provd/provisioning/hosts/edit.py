@@ -175,7 +175,6 @@ def _described(host: Host) -> dict[str, str]:
 
 
 def _node_named_like(host: Host, nodes: list[NodeMachine]) -> NodeMachine | None:
-    """Return the node that has the host's name, or None."""
     return next((node for node in nodes if node.is_called(host.hostname)), None)
 
 

@@ -109,8 +109,7 @@ class NodeImporter:
         by: str,
         leave_out: set[str],
     ) -> Mapping[str, str]:
-        """Read the nodes that need importing in parallel, save them as hosts, and return why any were
-        skipped.
+        """Read the nodes to import in parallel, save them as hosts, and return why any were skipped.
 
         `unread` says why the NICs of a node are unknown. The nodes in `leave_out` are ignored. A given
         `server_type` also goes to the hosts that still have the placeholder type.

@@ -188,5 +188,4 @@ def _unused_host(db: Db, target: ManualSystem) -> Host | None:
 
 
 def _name_is_taken(name: str) -> Invalid:
-    """Build the error for a host name that another machine has."""
     return Invalid(f"another machine is called {name}: choose another name, or replace that node", "hostname")

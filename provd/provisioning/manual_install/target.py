@@ -172,5 +172,4 @@ def _owners(system: ManualInstall, host: Host, db: Db) -> set[str]:
 
 
 def _without_comment(key: str) -> str:
-    """Return the type and body of an SSH public key, without its comment."""
     return " ".join(key.split()[:2])

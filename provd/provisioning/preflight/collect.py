@@ -77,9 +77,7 @@ LastGuests = Callable[[str], Sequence[Guest] | None]
 
 @frozen(eq=False)
 class Preflight:
-    """Collects the `RebuildFacts` about a host from the database, the configuration, the cluster and its
-    node.
-    """
+    """Collects the `RebuildFacts` about a host from the database, configuration, cluster and its node."""
 
     _config: Config
     _store: Store
@@ -247,8 +245,7 @@ class Preflight:
         disks: tuple[str, ...],
         future: Host | None = None,
     ) -> RebuildFacts:
-        """Build the basic `RebuildFacts` of a host from the database, the configuration and a finished
-        `survey`.
+        """Build a host's basic `RebuildFacts` from the database, the configuration and a finished `survey`.
 
         `future` replaces the stored host, and `disks` its configured disks. If `drain` is None, the
         configuration decides.

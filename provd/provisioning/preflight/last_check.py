@@ -60,7 +60,6 @@ class LastCheck:
 
 
 def _image(context: OperationContext) -> Image | None:
-    """Return the image that the operation installs, or None if it has none."""
     read = context.store.read
     image_id = read(lambda db: operations.image_of(db, context.operation.id))
     return read(lambda db: images.get(db, image_id)) if image_id is not None else None

@@ -65,9 +65,9 @@ class DecommissionStarter:
     async def check(
         self, host: Host, password: Secret | None, *, wipe: bool
     ) -> tuple[OperationOptions, Survey | None]:
-        """Check that the host can be removed, and return the operation's options and the survey of the
-        cluster. Raises `ClusterFailed` if the cluster cannot be queried, and `Conflict` if the host cannot
-        leave.
+        """Check that the host can be removed, and return the operation's options and the cluster survey.
+
+        Raises `ClusterFailed` if the cluster cannot be queried, and `Conflict` if the host cannot leave.
         """
         self._connection.ssh_logins.forget()
         facts = await self._preflight.collect_node(host.id, password)

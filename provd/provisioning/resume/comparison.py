@@ -168,10 +168,8 @@ def _has_joined(context: Context) -> Conflict:
 
 
 def _start_again(context: Context, why: str) -> Conflict:
-    """Build the error that gives `why`, and advises cancelling the operation and starting it again."""
     return Conflict(f"{why}.", advice=[f"Run {_cancel_command(context)}, and start it again."])
 
 
 def _cancel_command(context: Context) -> str:
-    """Return the command that cancels this operation, in backticks for a message."""
     return f"`provd operation cancel {context.operation.id}`"

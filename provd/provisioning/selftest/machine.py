@@ -101,5 +101,4 @@ def _disks(test: Selftest) -> list[str]:
 
 
 def _as_arguments(options: dict[str, str]) -> list[str]:
-    """Turn options into command-line arguments: each name with two dashes, followed by its value."""
     return [word for name, value in options.items() for word in (f"--{name}", value)]

@@ -94,7 +94,6 @@ def _explain(context: Context, reason: Reason) -> Reason:
 
 
 def _remove_test_host(services: Services, change: Change, host: Host, operation: Operation) -> None:
-    """Remove the temporary host of the test machine from the database."""
     hosts.remove(change.db, host.id)
 
 

@@ -104,7 +104,6 @@ def _check_node(node: CandidateNode) -> Check:
 
 
 def _check_memory(node: CandidateNode, needs: VmNeeds) -> Check:
-    """Check that the node has enough free memory for the test machine."""
     if isinstance(node.memory, NoAnswer):
         return unknown("memory", f"provd could not read the free memory of {node.name}.", node.memory.reason)
     message = f"The machine needs {size(needs.memory)} of memory. {node.name} has {size(node.memory)} free."

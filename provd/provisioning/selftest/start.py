@@ -29,7 +29,6 @@ class SelftestStarter:
             raise BlockedByChecks(f"the test installation cannot start. {reasons}", blockers)
 
         def register(change: Change) -> Host:
-            """Register the test's virtual machine as a host."""
             vm = order.test.vm
             return hosts.register(change.db, vm.name, vm.mac, TEST_MACHINE, order.options, change.at)
 

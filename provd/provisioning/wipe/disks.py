@@ -147,7 +147,6 @@ class DiskWipe:
             await self.app_state.change(lambda change: node_machines.after_erasing(change.db, host))
 
     def _wipe(self, context: OperationContext) -> Wipe:
-        """Read the operation's wipe record from the database."""
         return self.app_state.store.read(lambda db: wipes.get(db, context.operation.id))
 
 

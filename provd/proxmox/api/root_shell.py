@@ -128,6 +128,5 @@ async def _run_in(terminal: WebSocket, command: str) -> Completed:
 
 
 async def _type(terminal: WebSocket, line: str) -> None:
-    """Send one line of keyboard input to the terminal."""
     keys = f"{line}\n".encode()
     await terminal.send(b"0:%d:%s" % (len(keys), keys))

@@ -186,15 +186,14 @@ def undo_command() -> str:
 
 
 def finish_command(hostname: str) -> str:
-    """Return the command for the new node that makes the join final, and removes the key of its former
-    installation.
-    """
+    """Return the new node's command that finalizes the join and removes its former installation's key."""
     return shell(_FINISH, hostname)
 
 
 def change_votes_command(hostname: str, *, old: int, new: int) -> str:
-    """Return the command that changes the votes of a node that still has the `old` ones, and prints its
-    votes. It runs on a node of the cluster.
+    """Return the command that changes a node's votes if it still has the `old` ones, and prints them.
+
+    It runs on a node of the cluster.
     """
     return shell(_CHANGE_VOTES, hostname, str(old), str(new))
 

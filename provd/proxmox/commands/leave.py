@@ -210,9 +210,7 @@ def migrate_command(
 
 
 def boot_entry_command(mac: Mac) -> str:
-    """Return a command that succeeds if UEFI has a PXE boot entry for this NIC, which `restart_command`
-    selects.
-    """
+    """Return a command that succeeds if UEFI has this NIC's PXE entry, which `restart_command` selects."""
     return shell(_NETWORK_ENTRY + '[ -n "$entry" ]', "", mac.text.replace(":", ""))
 
 
@@ -235,8 +233,7 @@ def power_off_command() -> str:
 
 
 def clean_up_command(node: str, stamp: str, *, keep_settings: bool = False) -> str:
-    """Return the command that backs up and removes a former node's directory in /etc/pve/nodes and its root's
-    key.
+    """Return the command that backs up and removes a former node's /etc/pve/nodes directory and root's key.
 
     It prints `copy PATH` and `guests VMID…`. `stamp` is part of the backup's name; an existing one is kept.
     Raises `Invalid`.

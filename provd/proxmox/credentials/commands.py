@@ -96,9 +96,7 @@ def remove_token_command(name: str) -> str:
 
 
 def list_access_command(user: str) -> str:
-    """Return the command that prints all users as JSON, root's authorized keys, and `token ID` per token of
-    `user`.
-    """
+    """Return a command to print all users as JSON, root's authorized keys and `token ID` per `user` token."""
     users = f'pveum user list --output-format json && cat "${{PROVD_ROOT:-}}{KEYS}" && echo || exit'
     tokens = 'ids="$(token_ids "$1")" || echo "unread tokens"; for id in $ids; do echo "token $id"; done'
     return shell(f"{TOKENS}{users}\n{tokens}", user)

@@ -110,5 +110,4 @@ def _with_rule(affinity: Affinity, rule: AffinityRow, others: set[int]) -> Affin
 
 
 def _vmid(sid: str) -> int:
-    """Return the guest ID in an HA service ID like `vm:100`."""
     return int(sid.rpartition(":")[2])

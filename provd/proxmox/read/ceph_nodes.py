@@ -61,7 +61,6 @@ async def find_ceph_nodes(api: ApiClient, status: ClusterStatus) -> CephNodes:
 
 
 def _is_error_with(failure: ClusterFailed, words: str) -> bool:
-    """Whether the failure is an API response with status 500 whose message contains `words`."""
     return isinstance(failure, NodeRefused) and failure.status == 500 and words in str(failure)
 
 

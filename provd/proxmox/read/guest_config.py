@@ -151,9 +151,7 @@ class GuestConfig:
         return tuple(self._volumes(filter(_DISK.fullmatch, self.settings)))
 
     def all_volumes(self) -> Iterator[Volume]:
-        """Iterate over the current volumes, saved memory, and those of snapshots and pending changes, each
-        once.
-        """
+        """Yield the current volumes, saved memory, and those of snapshots and pending changes, each once."""
         by_name: dict[str, Volume] = {}
         for config in (self, *self.sections):
             for volume in (*config.volumes(), *config._volumes(config.settings.keys() & {"vmstate"})):
@@ -199,8 +197,7 @@ class GuestConfig:
 
     @property
     def marks(self) -> tuple[set[str], ...]:
-        """The values that tell the guest from others with its ID, each as a set that is empty if it is
-        unknown.
+        """The values that tell the guest from others with its ID, each as a set that is empty if unknown.
 
         The strongest comes first: UUID, creation time, MAC addresses, name.
         """
@@ -271,9 +268,7 @@ class GuestConfig:
         return frozenset({self.settings.get("hookscript", ""), *self.options("cicustom").values()}) - {""}
 
     def needs(self, memory: int) -> Needs:
-        """Return what a node must have to run the guest with `memory` bytes: CPU type, bridges, storages and
-        files.
-        """
+        """Return what a node needs for the guest with `memory` bytes: CPU type, bridges, storages, files."""
         nics = [self.options(key) for key in self.settings if re.fullmatch(r"net\d+", key)]
         return Needs(
             memory=memory,

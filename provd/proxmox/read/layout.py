@@ -104,9 +104,7 @@ def parse_layout(values: Mapping[str, str], disks: Sequence[Disk]) -> Layout:
 
 
 def pool_disks(status: str, disks: Sequence[Disk]) -> set[str] | None:
-    """Return the devices of the disks in the output of `zpool status`, or None if provd cannot identify them
-    all.
-    """
+    """Return the disk devices in the output of `zpool status`, or None if provd cannot identify them all."""
     rows = _pool_rows(status, disks)
     if not rows or any(disk is None and state != "UNAVAIL" for disk, state, _ in rows):
         return None
@@ -247,7 +245,6 @@ def _options(kind: type[T], wanted: Mapping[str, object], layout: Layout) -> tup
 
 
 def _with_difference(layout: Layout, sentence: str) -> Layout:
-    """Return the layout with one more note on how a new installation would differ."""
     return evolve(layout, differences=(*layout.differences, sentence))
 
 

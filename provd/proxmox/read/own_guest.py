@@ -38,8 +38,7 @@ class OwnGuest:
         return "its container hides the network cards of the machine" if hides_nics() else ""
 
     def recognize(self, guests: Iterable[Guest], macs: Mapping[int, Collection[str]]) -> None:
-        """Find provd's guest among the running ones by MAC addresses that were read already, unless it is
-        known.
+        """Find provd's guest among the running ones by MAC addresses already read, unless it is known.
 
         This is for when `update` is refused or runs out of time.
         """

@@ -78,9 +78,7 @@ def server_of(source: str) -> str:
 
 
 def _of_mounts(mounts: Iterable[tuple[str, str]], storages: Collection[Storage]) -> Iterator[Service]:
-    """Yield a service for each NFS or SMB mount that is no storage itself, and for each directory storage on
-    one.
-    """
+    """Yield a service per NFS or SMB mount that is no storage itself, and per directory storage on one."""
     managed = {storage.path or f"/mnt/pve/{storage.id}" for storage in storages if storage.server}
     shares = [
         Service(

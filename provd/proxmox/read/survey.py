@@ -283,8 +283,7 @@ async def read_ha_rules(api: ApiClient) -> tuple[HaRule, ...]:
 
 
 async def read_rule_replies(api: ApiClient) -> tuple[object, object]:
-    """Return the raw API responses for the HA rules and the HA groups, with an empty list for an unsupported
-    one.
+    """Return the raw API responses for HA rules and HA groups, with an empty list for an unsupported one.
 
     PVE 9 has rules, and rejects requests for groups after their migration. PVE 8 has only groups.
     """

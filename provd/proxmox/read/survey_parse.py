@@ -273,7 +273,6 @@ def _node(config: ConfigNode, online: bool, ip: IPAddress | None) -> Node:
 
 
 def _as_ip_address(address: str) -> IPAddress | None:
-    """Return the text as an IP address, or None if it is something else, such as a host name."""
     try:
         return ip_address(address)
     except ValueError:
@@ -298,8 +297,7 @@ def parse_qdevice(data: object, nodes: int, asked: str) -> tuple[int, bool]:
 
 
 def is_complete_list(data: object, privilege: str, path: str, asked: str) -> bool:
-    """Whether the user has `privilege` on `path` and everything below it, according to
-    `/access/permissions`."""
+    """Whether the user has `privilege` on `path` and all below it, according to `/access/permissions`."""
     granted = _mapping(data, asked)
     if path in granted:
         nearest = path
@@ -378,9 +376,7 @@ def _state(row: ServiceRow) -> str:
 
 
 def parse_ha_maintenance(data: object, asked: str) -> frozenset[str]:
-    """Return the nodes in maintenance mode, or with a request for it, from
-    `/cluster/ha/status/manager_status`.
-    """
+    """Return the nodes in maintenance mode, or due to enter it, from `/cluster/ha/status/manager_status`."""
     manager = _mapping(_mapping(data, asked).get("manager_status") or {}, asked)
     states = _mapping(manager.get("node_status") or {}, asked)
     requests = _mapping(manager.get("node_request") or {}, asked)

@@ -64,9 +64,7 @@ class TemporaryKeys:
                 ) from exc
 
     def check(self, context: OperationContext) -> None:
-        """Raise `StoreError` if the operation's key cannot be decrypted, because the host is inaccessible
-        then.
-        """
+        """Raise `StoreError` if the operation's key cannot be decrypted, making the host inaccessible."""
         sealed = context.store.read(lambda db: operations.key(db, context.operation.id))
         if sealed is not None:
             self._seal.open(sealed.sealed, _seal_context(context.operation.id))
@@ -87,8 +85,9 @@ class TemporaryKeys:
     def _ssh(
         self, context: OperationContext, address: IPAddress | None, port: int, host_keys: tuple[str, ...]
     ) -> HostSsh:
-        """Return SSH access to this address with the operation's key, or with that of the rebuild that it
-        continues. Raises `SshFailed` if the address, the key or the host keys are missing.
+        """Return SSH access to this address with the operation's key, or that of the rebuild it continues.
+
+        Raises `SshFailed` if the address, the key or the host keys are missing.
         """
         host = context.host
         read = context.store.read
@@ -143,7 +142,6 @@ def key_expiry(db: Db, operation: Operation) -> datetime:
 
 
 def _comment(operation_id: OperationId) -> str:
-    """Return the comment of an operation's SSH key."""
     return f"provd-operation-{operation_id}"
 
 

@@ -212,11 +212,9 @@ class GuestSuspension:
         return await guests.output_of(partial(self.run, node), command)
 
     async def _runs(self, guest: StoredGuest) -> bool:
-        """Whether the guest is running, according to its node."""
         return await guests.is_running(partial(self.run, guest.node), guest.kind, guest.vmid)
 
     async def _save(self, record: RescuedGuest) -> None:
-        """Store the guest's rescue record in the database."""
         await self.context.app_state.change(
             lambda change: failback.put(change.db, self.context.host_id, record)
         )

@@ -153,7 +153,6 @@ def _is_late_download(situation: Situation) -> bool:
 
 
 def _is_only_repository(situation: Situation) -> bool:
-    """Whether the operation applies only the package repository of the profile."""
     return isinstance(situation.options, ProfileOptions) and situation.options.only_repository
 
 

@@ -225,5 +225,4 @@ def _row(affected: AffectedGuest, verdict: Verdict, message: str, advice: str = 
 
 
 def _config_path(affected: AffectedGuest) -> str:
-    """Return the path of the guest's configuration file."""
     return affected.stored.file_on(affected.stored.node)

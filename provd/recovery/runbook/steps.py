@@ -74,7 +74,6 @@ def steps_for(facts: ClusterFacts) -> list[RecoveryStep]:
 
 
 def _step(name: str, title: str, text: str, *commands: str) -> RecoveryStep:
-    """Build one step of the runbook."""
     return RecoveryStep(name=name, title=title, text=text, commands=commands)
 
 

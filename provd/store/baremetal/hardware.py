@@ -100,7 +100,6 @@ def remember(db: Db, host_id: HostId, at: datetime) -> str:
 
 
 def _write(db: Db, host_id: HostId, hardware: Hardware, at: datetime) -> None:
-    """Replace the host's last hardware report."""
     db.execute(
         """INSERT INTO hardware (host_id, reported_at, report) VALUES (?, ?, ?)
            ON CONFLICT (host_id)

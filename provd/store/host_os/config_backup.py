@@ -210,7 +210,6 @@ def taken_by(db: Db, operation_id: OperationId) -> ConfigBackup | None:
 
 
 def _newest(db: Db, condition: str, value: int) -> ConfigBackup | None:
-    """Return the newest backup that meets the SQL condition, or None."""
     return next(iter(_select(db, condition, value)), None)
 
 

@@ -126,7 +126,6 @@ class ChunkReader:
             raise ContentDamaged("a part of the saved files is damaged") from exc
 
     def _rows(self, query: str, value: object) -> list[sqlite3.Row]:
-        """Return all rows of a query with one parameter."""
         return self._read(lambda db: db.execute(query, (value,)).fetchall())
 
     def _read(self, query: Callable[[Db], T]) -> T:

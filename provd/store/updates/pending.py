@@ -152,7 +152,6 @@ def progress(db: Db, operation_id: OperationId) -> UpdateProgress:
 
 
 def _running(text: str | None) -> Running | None:
-    """Parse the JSON of what ran on a node, or return None for an empty column."""
     return from_plain_json(text, Running) if text else None
 
 

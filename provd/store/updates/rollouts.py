@@ -151,9 +151,7 @@ def _failed_steps(db: Db, host_id: HostId, operation_id: OperationId) -> tuple[s
 
 
 def unverified(db: Db, host_id: HostId) -> list[pending.UpdateProgress]:
-    """Return the progress of the active rollout's last attempts that were cancelled before they had verified
-    the host.
-    """
+    """Return the progress of the active rollout's last attempts cancelled before verifying the host."""
     rows = db.execute(
         """SELECT id, outcome = 'cancelled' AND NOT EXISTS (
                       SELECT * FROM steps WHERE operation_id = id

@@ -62,9 +62,7 @@ def remove(db: Db) -> None:
 
 
 def used(db: Db) -> frozenset[str]:
-    """Return the names of the windows in which nothing starts any more: those with a run, and the skipped
-    one.
-    """
+    """Return the names of the windows where nothing starts any more: those with a run and the skipped one."""
     rows = db.execute("SELECT opening FROM scheduled_runs UNION ALL SELECT skipped FROM update_schedule")
     return frozenset(row["opening"] for row in rows)
 

@@ -30,7 +30,6 @@ def _last_report(context: Context) -> Updates:
 
 
 def _names(kernels: Sequence[Kernel]) -> str:
-    """Return the releases of the kernels, separated by commas."""
     return ", ".join(kernel.release for kernel in kernels)
 
 

@@ -81,7 +81,6 @@ def _stored_observations(context: Context) -> Observations | None:
 
 
 def _result(context: Context) -> UpdateResult:
-    """Return the stored result of this operation's update."""
     return context.store.read(lambda db: results.of(db, context.operation.id))
 
 

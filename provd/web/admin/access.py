@@ -103,7 +103,6 @@ def blueprint(config: Config, app_state: AppState, pages: Pages, logins: Logins)
         return [session_view(session) for session in auth.list_sessions(app_state.store, now())]
 
     def tokens() -> list[TokenView]:
-        """Return all API tokens as JSON, without their secrets."""
         return [token_view(token) for token in auth.list_tokens(app_state.store)]
 
     @access.get("/api/sessions")

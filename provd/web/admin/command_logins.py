@@ -184,5 +184,4 @@ async def _create_token(app_state: AppState, name: str, role: Role, by: str) -> 
 
 
 def _letters(count: int) -> str:
-    """Return `count` random letters for a login code."""
     return "".join(secrets.choice(LETTERS) for _ in range(count))

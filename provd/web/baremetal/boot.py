@@ -92,5 +92,4 @@ def _address() -> str:
 
 
 def _text(body: str | bytes, content_type: str) -> Response:
-    """Return a response with this body and content type, declared as UTF-8."""
     return Response(body, content_type=f"{content_type}; charset=utf-8")

@@ -204,7 +204,6 @@ def _row(at: str | None, state: str, title: str, detail: str) -> str:
 
 
 def _boot_mode(bios: bool | None) -> str | None:
-    """Return `BIOS` or `UEFI`, or None if it is unknown how the machine boots."""
     if bios is None:
         return None
     return "BIOS" if bios else "UEFI"
@@ -216,7 +215,6 @@ def memory_size(mib: int | None) -> str | None:
 
 
 def _device_lines(links: Sequence[Link], disks: Sequence[Disk]) -> list[str]:
-    """Return an indented report line for each NIC and each disk."""
     return _indented(
         [
             *(f"Network card: {link.described}" for link in links),

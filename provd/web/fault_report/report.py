@@ -104,7 +104,6 @@ def _provd_sections(sources: ReportSources, db: Db | Missing) -> Iterator[Report
     """Yield the report sections about provd itself: versions, boot loaders, images, nodes and doctor."""
 
     def programs() -> Iterator[str]:
-        """Yield the report lines with the versions of the software and of the database schema."""
         yield from versions.programs()
         yield from versions.schema(need(db))
 

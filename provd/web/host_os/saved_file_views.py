@@ -208,7 +208,6 @@ async def matches_view(
 
 
 def _match_view(host: Host, path: str, saved: Saved) -> FileMatchView:
-    """Return a search result: the path, the source that has it, and the link to its page."""
     query = urlencode({"source": name_of(saved), "path": path})
     return {"path": path, "source": source_view(saved), "href": f"/hosts/{host.id}/files?{query}"}
 

@@ -339,7 +339,6 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def _started(operation: Operation) -> Accepted[OperationView]:
-    """Return the 202 response for an operation that has just started."""
     return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
 
 

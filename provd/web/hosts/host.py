@@ -229,7 +229,6 @@ def notes_of(db: Db, everyone: Sequence[Host]) -> dict[HostId, str]:
 
 
 def _describe_ending(operation: Operation) -> str:
-    """Return the operation's noun, followed by how it ended and why."""
     return f"{operation.noun} {ending(operation.outcome, operation.detail)}"
 
 

@@ -162,5 +162,4 @@ def _view(parts: Parts, record: HostRecord) -> HostView:
 
 
 def _json(view: HostView | None) -> bytes:
-    """Encode the view as compact JSON."""
     return json.dumps(view, separators=(",", ":")).encode()

@@ -240,8 +240,7 @@ class AccountSignIn:
     async def _ask_other_system(
         self, refused: LoginNode, password: Secret
     ) -> tuple[LoginNode, Ticket | None]:
-        """Try root's password on one more node: one that provd has installed if `refused` is not, or the
-        reverse.
+        """Try root's password on one more node: one that provd installed if `refused` is not, or the reverse.
 
         Root has its own password on each node. Returns that node and its ticket, or else `refused` and None.
         """

@@ -268,7 +268,6 @@ def parse_event_id(text: str | None) -> int | None:
 
 
 def _frame(event: str, data: View, id: int | None = None) -> bytes:
-    """Encode one server-sent event with JSON data and an optional id."""
     # ASCII JSON has neither line breaks nor lone surrogates, so text from machines cannot break a frame.
     text = json.dumps(data, separators=(",", ":"))
     number = f"id: {id}\n" if id is not None else ""

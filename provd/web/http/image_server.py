@@ -241,7 +241,6 @@ class ImageConnection:
         return head
 
     def _log_bad_image(self, exc: BadImage) -> None:
-        """Log a warning that an installer file could not be served to this client."""
         log.warning("could not serve an installer file to %s: %s", self._address, exc)
 
     async def _linger(self) -> None:

@@ -329,15 +329,12 @@ class Schemas:
         return reference
 
     def _typed_dict(self, kind: Any) -> Schema:
-        """Return the object schema of a TypedDict, with its required keys."""
         fields = get_type_hints(kind, include_extras=True)
         schema = self._object(kind, fields)
         return schema | {"required": sorted(kind.__required_keys__)}
 
     def _class(self, kind: Any) -> Schema:
-        """Return the object schema of an attrs class: no other keys, and fields without a default are
-        required.
-        """
+        """Return the schema of an attrs class: no other keys, and fields without defaults are required."""
         kinds = get_type_hints(kind, include_extras=True)
         if kind is HostOptions:
             kinds |= {name: accepted | None for name, accepted in OPTION_TYPES.items()}

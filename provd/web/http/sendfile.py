@@ -164,8 +164,7 @@ class Sender:
 
 
 async def sendfile_from_disk(out: int, fd: int, offset: int, count: int, disk: trio.CapacityLimiter) -> int:
-    """Call sendfile(2) in a thread, which is abandoned on cancellation, because a broken disk can block it
-    for ever.
+    """Call sendfile(2) in a thread, abandoned on cancellation, because a broken disk can block it for ever.
 
     Its slot in `disk` stays taken until it ends. It uses copies of the descriptors, because ours may be
     closed and reused before. Whoever removes them from `held` closes them: the thread, or this task if the

@@ -180,7 +180,6 @@ def url_for_request() -> str:
 
 
 def _url(next_page: str) -> str:
-    """Return the URL of the sign-in page that continues at `next_page`."""
     return "/sign-in" if next_page == "/" else f"/sign-in?{urlencode({'next': next_page}, safe='/')}"
 
 
@@ -191,7 +190,6 @@ def _next_page() -> str:
 
 
 async def _page(**values: object) -> str:
-    """Render the template of the sign-in page with these values."""
     here = _url(_next_page())
     return await render_template(
         "service/sign-in.html", here=here, theme=chosen_theme(), command=own_command("sign-in"), **values

@@ -16,9 +16,7 @@ def connect_alarms(parts: Parts) -> None:
 
 
 def _standing(parts: Parts) -> list[NewActivity]:
-    """Return an activity row for each problem that still exists, so that a notification about it can be
-    delivered.
-    """
+    """Return an activity row for each ongoing problem, so that a notification about it can be delivered."""
     alerts = []
     with reporting_errors(parts.app_state, "the search for problems"):  # The known ones are delivered anyway.
         alerts = alerts_of(parts)

@@ -77,7 +77,6 @@ def download(store: Store, operation: Operation, form: str) -> Response:
     _, newest = store.read(activity.bounds)
 
     def rows_after(last: int) -> Sequence[Activity]:
-        """Return the next batch of the operation's log entries after the ID `last`."""
         return store.read(lambda db: activity.after(db, last, BATCH, operation_id=operation.id, until=newest))
 
     # Quart calls the handler for GET.

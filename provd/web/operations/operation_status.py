@@ -184,7 +184,6 @@ def _result(
 
 
 def _is_rescue_of_offline_node(parts: Parts, operation: Operation) -> bool:
-    """Whether the operation rescues guests, and their node is still offline."""
     report = (
         parts.monitoring.node_watch.reports().get(operation.hostname)
         if operation.kind is Kind.RESCUE
@@ -219,7 +218,6 @@ def _erased(parts: Parts, operation: Operation) -> Sequence[Activity]:
 
 
 def _host_of(parts: Parts, operation: Operation) -> Host | None:
-    """Return the operation's host, or None if it has none."""
     host_id = operation.host_id
     return parts.store.read(lambda db: hosts.get(db, host_id)) if host_id is not None else None
 

@@ -86,7 +86,6 @@ def updates_summary(nodes: Collection[NodeReport], pending: Pending, schedule: S
 
 
 def _schedule_text(status: ScheduleStatus) -> str:
-    """Return when scheduled updates run, or that the schedule is missing or suspended, as text."""
     if status["schedule"] is None:
         return "No schedule"
     return "The schedule is suspended" if status["suspended"] else status["summary"].partition(": ")[0]

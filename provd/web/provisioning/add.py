@@ -97,7 +97,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     routes = Blueprint("inspection", __name__)
 
     def accepted(operation: Operation) -> Accepted[OperationView]:
-        """Return the 202 response for an operation that has just started."""
         return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
 
     @routes.post("/api/sightings/<mac>/inspect")
@@ -209,7 +208,6 @@ def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: 
 
 
 def _system_view(system: RootSystem) -> RootSystemView:
-    """Return the API view of a root file system: its type, RAID level and number of disks."""
     return {
         "filesystem": system.filesystem,
         "raid": system.raid,

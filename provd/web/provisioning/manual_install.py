@@ -74,7 +74,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         return last.survey if last is not None else None
 
     async def new_sheet() -> InstallerSheet:
-        """Return what to enter in the Proxmox installer for a new node."""
         return installer_sheet(await collect.for_new_node(parts.host_os.system_reader, survey()))
 
     @routes.get("/api/hosts/<id:host_id>/installer-sheet")

@@ -272,7 +272,6 @@ def _effect_view(effect: Effect | Gap) -> EffectView:
 
 
 def _gap_view(gap: Gap) -> GapView:
-    """Return the API view of a recovery gap, with the commands that close it."""
     return {
         **_effect_view(gap),
         "subject": gap.subject,

@@ -19,7 +19,6 @@ def partly_rescued(guests: Sequence[GuestProgress], known: Mapping[int, LastGues
     """
 
     def named(some: Sequence[GuestProgress]) -> str:
-        """Return the labels of these guests as a list in words."""
         return listed([known[guest.vmid].label for guest in some])
 
     left = [guest for guest in guests if guest.stage is not GuestStage.DONE]

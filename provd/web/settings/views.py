@@ -72,9 +72,7 @@ def settings_view(parts: Parts) -> SettingsView:
 
 
 def setting_view(parts: Parts, key: str) -> SettingView:
-    """Return one setting as JSON: its value without secrets, and whether it is from a file, stored or
-    default.
-    """
+    """Return a setting as JSON: its value without secrets, and its source (file, stored or default)."""
     file = parts.admin.settings.file_of(key)
     stored = parts.admin.settings.stored
     if keys.is_named(key):

@@ -113,7 +113,6 @@ def blueprint(parts: Parts) -> Blueprint:
     pending = parts.updates.pending
 
     def views(reports: Iterable[PreflightReport], kind: Kind) -> list[MemberCheckView]:
-        """Return the API view of each node's preflight checks."""
         return [check_view(parts, report, kind) for report in reports]
 
     def checked(report: PreflightReport, kind: Kind) -> MemberCheckView | Response:
@@ -215,7 +214,6 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def _started(operation: Operation) -> Accepted[OperationView]:
-    """Return the 202 response for an operation that has just started."""
     return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
 
 

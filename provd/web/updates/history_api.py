@@ -162,7 +162,6 @@ def _result_view(attempt: UpdateAttempt, package: str = "") -> UpdateResultView:
 
 
 def _package_view(package: Package) -> ChangedPackageView:
-    """Return the API view of a changed package, with its old and new version."""
     return {
         "name": package.name,
         "old": package.old or None,

@@ -1,6 +1,4 @@
-"""The machine behind a BMC emulator, which controls it through a Unix socket: that works from any network
-namespace.
-"""
+"""The machine behind a BMC emulator, which controls it via a Unix socket, from any network namespace."""
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -23,7 +21,7 @@ class Machine(Protocol):
 
 @define
 class Switch:
-    """In place of a machine."""
+    """A power switch that stands in for a machine."""
 
     on: bool = False
 

@@ -44,7 +44,7 @@ class Bmc:
 async def open_redfish(
     directory: Path, machine: Machine | None = None, inside: Inside = list
 ) -> AsyncIterator[Bmc]:
-    """With HTTPS, a self-signed certificate and a password."""
+    """Run a Redfish BMC emulator with HTTPS, a self-signed certificate and a password."""
     directory.mkdir()
     password = secrets.token_urlsafe()
     port = free_port()

@@ -58,7 +58,10 @@ HIDDEN_ACTIONS = """() => [...document.querySelectorAll(".wide:has(td button)")]
 
 @frozen
 class Screenshots:
-    """Of pages with problems, in pytest's temporary directory; of all pages in $PROVD_SCREENSHOTS, if set."""
+    """Checks how pages look, and saves screenshots.
+
+    Pages with problems go to pytest's temporary directory. If $PROVD_SCREENSHOTS is set, all pages go there.
+    """
 
     directory: Path
     all_pages: bool

@@ -37,7 +37,10 @@ class BrowserErrors:
         context.on("requestfailed", self._failed)
 
     def watch_shared_workers(self, devtools: CDPSession) -> None:
-        """Of the whole browser. Playwright does not support them, so this uses DevTools messages."""
+        """Collect the errors of all shared workers in the browser.
+
+        Playwright does not support them, so this uses DevTools messages.
+        """
 
         def order(session: str, *methods: str) -> None:
             for number, method in enumerate(methods):
@@ -71,7 +74,7 @@ class BrowserErrors:
         self.announced.update(dict.fromkeys(patterns, True))
 
     def verify(self) -> None:
-        """At the end of a test."""
+        """Fail at the end of a test if the browser had unexpected errors, or an announced one is missing."""
         complaints = [f"- {complaint}" for complaint in self.complaints]
         silent = [
             f"- announced, but never heard: {text}" for text, came in self.announced.items() if not came

@@ -21,7 +21,7 @@ def launch(playwright: Playwright) -> Browser:
 
 
 def sign_in(browser: Browser, lab: Homelab) -> Any:
-    """With a link, without loading a page. Returns the cookies as Playwright's `storage_state`."""
+    """Sign in with a link, without loading a page. Returns the cookies as Playwright's `storage_state`."""
     context = browser.new_context()
     page, _, token = lab.sign_in_link().partition("?token=")
     assert context.request.post(page, form={"token": token}, max_redirects=0).status == 303

@@ -42,7 +42,7 @@ class Homelab:
 
     @property
     def url(self) -> str:
-        """Of the daemon itself: browsers do not use the machines' proxy."""
+        """The daemon's own URL: browsers do not use the machines' proxy."""
         return self.world.lab.public_url
 
     def start(self) -> None:

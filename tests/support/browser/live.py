@@ -51,7 +51,7 @@ def compare(*tabs: Page) -> dict[Page, str]:
 
 
 def open_tab(page: Page, path: str) -> Page:
-    """Tabs that a page opens share its process, which is cheaper."""
+    """Open `path` in a new tab from `page`. Tabs that a page opens share its process, which is cheaper."""
     with page.context.expect_page() as opened:
         page.evaluate("path => { open(path); }", path)
     opened.value.wait_for_load_state()

@@ -53,12 +53,15 @@ def never_loaded_again(*pages: Page) -> Iterator[None]:
 
 
 def choose(page: Page, action: str) -> None:
-    """From the menu of a host."""
+    """Click an action in the menu of a host."""
     page.locator("#more summary").click()
     page.locator("#more").get_by_role("button", name=action).click()
 
 
 def open_rebuild(page: Page) -> None:
-    """By its anchor. The button of a registered host moves into the menu once it is seen as a node."""
+    """Open the rebuild dialog by its anchor.
+
+    The button of a registered host moves into the menu once it is seen as a node.
+    """
     page.evaluate("location.hash = '#rebuild'")
     expect(page.locator("#rebuild-dialog")).to_be_visible()

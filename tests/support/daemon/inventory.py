@@ -89,7 +89,7 @@ class Inventory:
 
 
 def new_inventory() -> Inventory:
-    """A stopped one."""
+    """Return a stopped inventory server with a free port."""
     return Inventory(free_port())
 
 

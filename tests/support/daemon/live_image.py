@@ -11,6 +11,6 @@ IMAGE = "lab"
 
 
 async def import_live_image(lab: Lab, store: Store) -> None:
-    """Before the daemon starts."""
+    """Import the lab's ISO into the image library. Call it before the daemon starts."""
     library = ImageLibrary(load_config(lab.configuration, {}), AppState(store, ChangeSignal()))
     await library.import_iso(lab.iso, by="a test", name=IMAGE)

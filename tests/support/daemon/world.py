@@ -264,7 +264,7 @@ class World:
         return answer
 
     async def register(self, machine: Machine, **more: object) -> Json:
-        """With its serial number, as an operator should."""
+        """Register the machine as a host with its serial number, as an operator should."""
         body = {"mac": machine.mac, "server_type": "nuc", "serial": machine.serial, **more}
         return await self.call("POST", "/api/hosts", body, expect=201)
 
@@ -288,7 +288,10 @@ class World:
         return await self.when(partial(self.host, host), lambda now: now["state"] in states)
 
     async def until_over(self, operation: Json) -> Json:
-        """The end cannot be missed, so few requests are enough."""
+        """Wait until the operation has ended, and return it.
+
+        The end cannot be missed, so few requests are enough.
+        """
         return await self.when(partial(self.operation, operation), lambda now: not now["active"], pause=0.4)
 
     async def when(self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], **more: float) -> T:
@@ -327,7 +330,7 @@ class World:
         return [line["event"] for line in await self.activity(operation)]
 
     async def activity(self, operation: Json) -> list[Json]:
-        """Oldest first."""
+        """Return the operation's activity, oldest first."""
         found = await self.call("GET", f"/api/activity?operation_id={operation['id']}&limit=1000")
         return list(reversed(found["activity"]))
 
@@ -361,7 +364,7 @@ class World:
 
     @property
     def password(self) -> str:
-        """Of root on the cluster's first node."""
+        """The root password of the cluster's first node."""
         return CLUSTER_PASSWORD
 
     # --- the machines ---
@@ -444,14 +447,14 @@ class World:
         return hypervisor
 
     def hostname(self, machine: Machine) -> str:
-        """Of the system on its disk."""
+        """Return the host name of the system on the machine's disk."""
         return (machine.root / "etc/hostname").read_text().strip()
 
     async def register_node(self, machine: Machine, **more: object) -> Json:
         return await self.register(machine, hostname=self.hostname(machine), **more)
 
     def power_on(self, machine: Machine) -> None:
-        """By hand, with network boot from the boot menu."""
+        """Power on the machine by hand, and choose PXE boot in the boot menu."""
         machine.boot_order.choose_network_once()
         self.nursery.start_soon(machine.run_until_off)
 

@@ -45,7 +45,7 @@ class Thread:
         return os.pread(self._files[name], 4096, 0)
 
     def works(self):
-        """Raises `OSError` if it is gone."""
+        """Whether the thread is running or waits for disk I/O. Raises `OSError` if it is gone."""
         before = self.wait
         self.wait = self.read("wchan")
         if self.wait == before != b"0" and self.read("schedstat") == self.progress:

@@ -12,7 +12,7 @@ from deploy.lab.cluster.versions import installed
 
 
 def network(request: Request) -> Any:
-    """Proxmox VE 8 has no alternative names."""
+    """List the node's network interfaces. Proxmox VE 8 has no alternative names."""
     is_new = request.state.release.has_ha_rules
     return [
         {"iface": name, "type": "eth", "exists": 1}
@@ -83,7 +83,10 @@ def time(request: Request) -> Any:
 
 
 def content(request: Request) -> Any:
-    """An auditor gets an empty list. The storage `local` also has the files that a test has put there."""
+    """List the volumes on a storage.
+
+    An auditor gets an empty list. The storage `local` also has the files that a test has put there.
+    """
     if request.caller.user != ROOT and not request.caller.may("VM.Backup"):
         return []
     node = request.arguments["node"]

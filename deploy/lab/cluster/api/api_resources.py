@@ -106,7 +106,7 @@ def _ceph_nodes(request: Request, asked: str) -> list[str]:
 
 
 def storages(request: Request) -> Any:
-    """Inaccessible ones are omitted silently."""
+    """List the storage definitions. Inaccessible ones are omitted silently."""
     return [
         node_offer.sent_definition(storage) | {"digest": "0" * 40}
         for storage in request.state.storages

@@ -24,13 +24,16 @@ def version(request: Request) -> Any:
 
 
 def node_status(request: Request) -> Any:
-    """Only the kernel."""
+    """Return the node's status, with only the kernel's name and architecture."""
     machine = request.state.nodes[request.arguments["node"]].machine
     return {} if machine is None else {"current-kernel": {"sysname": "Linux", "machine": machine}}
 
 
 def cluster_status(request: Request) -> Any:
-    """Booleans are integers. Newest node first, because clients must not rely on the order."""
+    """Return a status row for the cluster and for each node.
+
+    Booleans are integers. Newest node first, because clients must not rely on the order.
+    """
     state = request.state
     own = state.nodes.get(name := request.view.node)
     if own is not None and own.root and not own.online and Path(f"{own.root}{NEVER_MET_COROSYNC}").exists():
@@ -69,7 +72,7 @@ def nodes(request: Request) -> Any:
 
 
 def resources(request: Request) -> Any:
-    """Inaccessible guests are omitted silently."""
+    """List the cluster's guests, nodes and storages. Inaccessible guests are omitted silently."""
     wanted = request.parameters.get("type")
     rows: list[dict[str, Any]] = []
     if wanted in (None, "vm"):
@@ -91,7 +94,10 @@ def guests_of_node(request: Request) -> Any:
 
 
 def guest_config(request: Request) -> Any:
-    """Only the keys that provd reads. The format of the network card depends on the kind."""
+    """Return a guest's configuration, with only the keys that provd reads.
+
+    The format of the network card depends on the kind.
+    """
     kind, node, vmid = (request.arguments[name] for name in ("kind", "node", "vmid"))
     if not request.caller.may("VM.Audit", f"/vms/{vmid}"):
         raise ApiError(403, f"Permission check failed (/vms/{vmid}, VM.Audit)")
@@ -105,7 +111,7 @@ def guest_config(request: Request) -> Any:
 
 
 def guest_cards(request: Request) -> Any:
-    """As its running system reports them."""
+    """Return a guest's NICs and addresses, as its running system reports them."""
     guest_config(request)
     guest = next(guest for guest in request.state.guests if str(guest.vmid) == request.arguments["vmid"])
     addresses = [{"ip-address": guest.address}] if guest.address else []
@@ -182,7 +188,7 @@ def ha_manager(request: Request) -> Any:
 
 
 def disks(request: Request) -> Any:
-    """With the fields that clients need to recognize a disk."""
+    """List the node's disks, with the fields that clients need to recognize one."""
     found = sorted((_root(request, request.arguments["node"]) / "run/udev").glob("*"))
     known = [dict(line.split("=", 1) for line in file.read_text().splitlines()) for file in found]
     return [

@@ -55,7 +55,7 @@ class Terminal:
     _typed: bytes = field(default=b"", init=False)
 
     async def serve(self, root: Path) -> None:
-        """Until the client leaves."""
+        """Run a login shell for the client until it disconnects."""
         while b"\n" not in self._typed:  # the user and the ticket, which were verified before
             self._typed += await self._receive()
         self._typed = self._typed.partition(b"\n")[2]

@@ -39,7 +39,10 @@ def visible(storage: Storage, node: str) -> dict[str, dict[str, Any]]:
 
 
 def vzdump(machine: Machine, words: list[str]) -> int:
-    """It skips guests of other nodes without an error. `contents.realize` fills the backup."""
+    """Simulate `vzdump`: back up guests to a storage.
+
+    It skips guests of other nodes without an error. `contents.realize` fills the backup.
+    """
     (vmids, options) = split(words)
     node = machine.read().hostname
     with changing(machine) as state:
@@ -139,7 +142,7 @@ def qmrestore(machine: Machine, words: list[str]) -> int:
 
 
 def qm_create(machine: Machine, words: list[str]) -> int:
-    """With --archive. The other options override the settings of the backup."""
+    """Simulate `qm create --archive`: restore a VM. Other options override the backup's settings."""
     [vmid], options = split(words)
     for key in filter(contents.DISK.fullmatch, options):
         raise Refused(f"{key}: option conflicts with option 'archive'")

@@ -189,7 +189,10 @@ def _change_rule(machine: Machine, verb: str, name: str, options: dict[str, str]
 
 
 def stop_all(machine: Machine, options: dict[str, str]) -> None:
-    """In the reverse of the start order. A guest that does not shut down is only logged."""
+    """Shut down the guests in `--vms`, in reverse start order.
+
+    A guest that does not shut down is only logged.
+    """
     assert options["--force-stop"] == "0", "provd never stops a guest hard"
     state = cluster_of(machine).read()
     node = machine.read().hostname

@@ -85,7 +85,7 @@ def _print(value: object) -> int:
 
 
 def remove_user(state: ClusterState, user: str) -> bool:
-    """With its tokens. Returns whether it existed."""
+    """Remove a user and its tokens. Returns whether it existed."""
     if state.users.pop(user, None) is None:
         return False
     for name in [name for name in state.tokens if name.startswith(f"{user}!")]:

@@ -90,7 +90,10 @@ def put_guest(state: ClusterState, guest: Guest) -> None:
 
 
 def configure(cluster: Cluster, state: ClusterState, guest: Guest, options: dict[str, str]) -> None:
-    """A volume that loses its key becomes unused. Deleting the key of an unused one frees it."""
+    """Set and delete options in a guest's configuration.
+
+    A volume that loses its key becomes unused. Deleting the key of an unused one frees it.
+    """
     before = contents.named(guest)
     is_forced = options.pop("force", "0") == "1"
     for key in re.findall(r"[^,; ]+", options.pop("delete", "")):
@@ -113,7 +116,7 @@ def rescan(state: ClusterState, guest: Guest) -> None:
 
 
 def free_own(state: ClusterState, guest: Guest, volids: list[str]) -> None:
-    """A volume with the ID of another guest in its name stays."""
+    """Free those of the volumes that the guest owns. One with another guest's ID in its name stays."""
     for volid in volids:
         if contents.owner_of(volid) == guest.vmid and not state.faults.volumes_busy:
             contents.free(state, guest.node, volid)

@@ -109,7 +109,7 @@ def record(log: Path, before: Moment, after: Moment) -> None:
 
 
 def read(log: Path) -> list[Moment]:
-    """Oldest first."""
+    """Return the entries of the history log, oldest first."""
     if not log.exists():
         return []
     lines: list[dict[str, Any]] = [json.loads(line) for line in log.read_text().splitlines()]

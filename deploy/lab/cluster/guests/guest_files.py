@@ -15,7 +15,7 @@ PENDING = "\n[pve:pending]\n"
 
 
 def path_of(guest: Guest, node: str = "") -> str:
-    """Below /etc/pve/nodes."""
+    """Return the path of the guest's configuration file, relative to /etc/pve/nodes."""
     directory = "lxc" if guest.type == "lxc" else "qemu-server"
     return f"{node or guest.node}/{directory}/{guest.vmid}.conf"
 
@@ -38,7 +38,7 @@ def save(nodes: Path, guest: Guest) -> None:
 
 
 def follow(state: ClusterState, nodes: Path) -> None:
-    """Somebody may have edited the file of a guest, or moved it to another node."""
+    """Update the state from the guests' files, which may have been edited or moved to another node."""
     for guest in state.guests:
         for node in (guest.node, *state.nodes):
             try:

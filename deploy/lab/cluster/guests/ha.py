@@ -19,7 +19,10 @@ RUNNING = ("started", "migrate", "relocate")
 
 
 def wake_master(state: ClusterState, now: float) -> None:
-    """Any command does that, also one that changes nothing (CRM.pm, `can_get_active`)."""
+    """Make the HA master active, and restart its idle timer.
+
+    Any command does that, also one that changes nothing (CRM.pm, `can_get_active`).
+    """
     state.ha_idle_at = now + history.MASTER_IDLE_SECONDS
 
 
@@ -119,7 +122,7 @@ def _move(state: ClusterState, resource: HaResource, target: str, now: float) ->
 
 
 def move_guest(state: ClusterState, vmid: int, target: str, *, migrated_at: float | None = None) -> None:
-    """With its HA service, if it has one. A replication job to the target turns around.
+    """Move a guest and any HA service of it to `target`. A replication job to the target turns around.
 
     Only a migration takes the local volumes along. A recovery moves just the configuration.
     """
@@ -211,7 +214,7 @@ def manager_status(state: ClusterState) -> dict[str, str]:
 
 
 def had_master(state: ClusterState) -> bool:
-    """A master leaves its status behind when it goes idle."""
+    """Whether HA has ever had a master. A master leaves its status behind when it goes idle."""
     return bool(state.ha_resources or state.ha_idle_at)
 
 

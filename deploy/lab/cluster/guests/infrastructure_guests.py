@@ -15,7 +15,10 @@ OUTSIDE_MAC = "02:00:00:00:99:01"
 
 
 def server(vmid: int, name: str, node: str, ip: str, **config: str) -> Guest:
-    """With `rootfs` it is a container. Only the neighbours of a node show the address of another guest."""
+    """Build an infrastructure guest that starts at boot.
+
+    With `rootfs` it is a container. Only the neighbours of a node show the address of another guest.
+    """
     mac = f"BC:24:11:00:{vmid >> 8:02X}:{vmid & 255:02X}"
     kind = "lxc" if "rootfs" in config else "qemu"
     card = f"name=eth0,hwaddr={mac},ip={ip}/24" if kind == "lxc" else f"virtio={mac}"

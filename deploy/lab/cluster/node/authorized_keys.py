@@ -45,8 +45,7 @@ def create_root_key(machine: Machine) -> None:
 
 
 def take_over_keys(machine: Machine) -> None:
-    """Replace a regular authorized_keys by the link, like before every join and at every start of
-    pveproxy."""
+    """Replace a regular authorized_keys by the link, as before every join and at every start of pveproxy."""
     home = machine.path("/root/.ssh/authorized_keys")
     shared = machine.pve / "priv" / "authorized_keys"
     backup = home.with_name("authorized_keys.org")

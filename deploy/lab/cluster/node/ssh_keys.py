@@ -49,7 +49,7 @@ def make_rsa_key() -> rsa.RSAPrivateKey:
 
 @cache
 def pairs_of_primes() -> Iterator[tuple[int, int]]:
-    """66 different ones, which is more than a test needs."""
+    """Cycle through 66 different pairs of RSA primes, which is more than a test needs."""
     keys = [rsa.generate_private_key(65537, 1024).private_numbers() for _ in range(6)]
     return cycle(combinations([prime for key in keys for prime in (key.p, key.q)], 2))
 

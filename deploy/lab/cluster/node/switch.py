@@ -19,11 +19,11 @@ class SwitchPort:
     """It has an untagged VLAN and LACP fallback, so the firmware and the installer reach provd."""
 
     def connect(self, directory: Path) -> None:
-        """A running system notices that at its next `ifreload`."""
+        """Connect the machine to this port. A running system notices that at its next `ifreload`."""
         (directory / "switch-port.json").write_text(json.dumps(asdict(self)))
 
 
 def port_of(directory: Path) -> SwitchPort | None:
-    """None: the switch accepts everything."""
+    """Return the machine's switch port, or None if the switch accepts everything."""
     file = directory / "switch-port.json"
     return SwitchPort(**json.loads(file.read_text())) if file.exists() else None

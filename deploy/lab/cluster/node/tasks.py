@@ -40,7 +40,7 @@ class Upid:
         )
 
     def file(self, root: Path) -> Path:
-        """In one of sixteen directories, by the last digit of the start time."""
+        """Return the task's log file, in one of 16 directories by the last hex digit of its start time."""
         return root / "var/log/pve/tasks" / f"{self.starttime & 15:X}" / str(self)
 
 
@@ -59,7 +59,10 @@ def log_guest_task(state: ClusterState, guest: Guest, verb: str) -> None:
 
 
 def log_migrations(before: ClusterState, after: ClusterState) -> None:
-    """Also those of HA. A guest that leaves an offline node is recovered, which is no task there."""
+    """Log a migration task for each guest that has changed its node, also through HA.
+
+    A guest that leaves an offline node is recovered, which is no task there.
+    """
     places = {guest.vmid: guest.node for guest in after.guests}
     for guest in before.guests:
         source = after.nodes.get(guest.node)

@@ -169,7 +169,7 @@ def _place(state: ClusterState, node: str, volid: str) -> str:
 
 
 def storage_of(state: ClusterState, volid: str) -> Storage:
-    """A storage that the test has not defined is a local directory."""
+    """Return the storage of a volume. A storage that the test has not defined is a local directory."""
     name = volid.partition(":")[0]
     return next((storage for storage in state.storages if storage.storage == name), Storage(storage=name))
 
@@ -189,7 +189,7 @@ def named(guest: Guest) -> dict[str, str]:
 
 
 def owner_of(volid: str) -> int:
-    """0: it is no disk of a guest."""
+    """Return the ID of the guest that owns the volume, or 0 if it is not a guest's disk."""
     found = re.search(r"[:/](?:vm|subvol|base|basevol)-(\d+)-[^/]+$", volid)
     return int(found[1]) if found else 0
 

@@ -26,7 +26,7 @@ def present(state: ClusterState, storage: Storage) -> Content:
 
 
 def versions(state: ClusterState, storage: Storage) -> dict[str, Content]:
-    """By the data of the server's volume."""
+    """Return the storage's earlier and present contents, keyed by the data of its server's volume."""
     earlier = {data: json.loads(text) for data, text in storage.earlier.items()}
     return earlier | {storage.shown: present(state, storage)}
 

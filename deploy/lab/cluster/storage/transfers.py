@@ -9,7 +9,7 @@ from deploy.lab.cluster.storage.node_offer import definition
 
 
 def job_to(state: ClusterState, guest: Guest, target: str) -> ReplicationJob | None:
-    """A migration runs this job even if it is disabled."""
+    """Return the guest's replication job to `target`, or None. A migration runs it even if disabled."""
     return next((job for job in state.replication if (job.guest, job.target) == (guest.vmid, target)), None)
 
 
@@ -119,7 +119,7 @@ def migrate(state: ClusterState, guest: Guest, target: str, now: float) -> None:
 
 
 def move_volume(state: ClusterState, guest: Guest, key: str, storage: str, node: str) -> None:
-    """To a free name on that storage of `node`. The source is deleted."""
+    """Move a guest's volume to a free name on that storage of `node`. The source is deleted."""
     volid = contents.named(guest)[key]
     source = contents.ensure(state, guest.node, volid)
     name = contents.free_name(state, node, contents.storage_of(state, storage), guest, source.size)

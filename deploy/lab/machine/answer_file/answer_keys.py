@@ -134,8 +134,7 @@ def timezone(value: object, name: str) -> str:
 
 
 def check_fqdn(fqdn: str, name: str) -> str:
-    """At least two labels, the first not only digits, at most 253 characters (proxmox-network-types
-    1.1.3)."""
+    """At least two labels, the first not only digits, up to 253 characters (proxmox-network-types 1.1.3)."""
     labels = fqdn.split(".")
     if len(fqdn) > 253 or any(_LABEL.fullmatch(label) is None for label in labels):
         raise InstallerRefused(f"{name}: {fqdn!r} is not a valid FQDN")

@@ -183,8 +183,7 @@ def _fqdn(raw: object, installer: Version, machine: Hardware) -> str:
 
 
 def _network(raw: object, installer: Version, machine: Hardware) -> NetworkOrder:
-    """The address of vmbr0: from the answer file for the matching NIC, or the current lease as a static
-    address."""
+    """vmbr0's address: from the answer file for the matching NIC, or the current lease made static."""
     default = {} if installer >= (9, 2, 0) else {"source": "from-dhcp"}
     source = text((default | raw).get("source"), "network.source") if isinstance(raw, dict) else ""
     if source not in NETWORK:

@@ -44,14 +44,14 @@ class BootOrder:
 
     @property
     def network_entries(self) -> list[int]:
-        """As the live system and the relay report them."""
+        """Return the numbers of the PXE boot entries, as the live system and the relay report them."""
         return [int(NETWORK, 16)] if self.first == NETWORK else []
 
     def put_first(self, entry: str) -> None:
         (self.directory / "BootOrder").write_text(f"{entry},{DISK if entry == NETWORK else NETWORK}")
 
     def choose_network_once(self) -> None:
-        """Like an operator in the boot menu."""
+        """Select PXE boot for the next start only, like an operator in the boot menu."""
         (self.directory / "BootNext").write_text(NETWORK)
 
     def take_next(self) -> str:

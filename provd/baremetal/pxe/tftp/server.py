@@ -287,7 +287,6 @@ class TftpServer:
                 del self.per_address[host]
 
     def _record(self, source: Address, target: Address, payload: bytes) -> None:
-        """Pass a datagram to the packet capture callback, if there is one."""
         if self.on_packet is not None:
             self.on_packet(source, target, payload)
 

@@ -50,9 +50,7 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Remedy:
     run = tuple(_back_up(guests, cause.storage))
 
     def pvesh(*arguments: str) -> tuple[Command, ...]:
-        """Return a `pvesh` command for the first guest's node, followed by the commands that back the guests
-        up.
-        """
+        """Return a `pvesh` command for the first guest's node, then the commands that back the guests up."""
         return (Command(guests[0].node, shlex.join(["pvesh", *arguments])), *run)
 
     match cause.reason:
@@ -230,7 +228,6 @@ def shared_id_advice(storages: str) -> str:
 
 
 def _storage_dies_message(storage: str, names: str, nodes: Sequence[str]) -> str:
-    """Return a sentence that says that the guests' backups are on a storage that fails with their node."""
     node = "their node" if nodes[1:] else nodes[0]
     return f"The backups of {names} are on the storage {storage}, which cannot be read without {node}."
 

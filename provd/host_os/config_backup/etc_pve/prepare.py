@@ -165,7 +165,6 @@ def _sections(text: str) -> Iterator[tuple[re.Match[str], ConfigSection]]:
 
 
 def _set_option(text: str, key: str, value: str, applies: Callable[[ConfigSection], bool]) -> str:
-    """Return a file's text with the option `key` set to `value` in each section that `applies` selects."""
     for found, section in reversed(list(_sections(text))):
         if applies(section):
             head, *lines = found[0].rstrip("\n").split("\n")

@@ -180,9 +180,7 @@ class Packages:
         ]
 
     def marks(self, new: Mapping[str, InstalledPackage]) -> Mapping[str, list[str]]:
-        """Return the packages of the new system that need `apt-mark manual`, `auto` or `hold`, by that
-        command.
-        """
+        """Return the new system's packages that need `apt-mark manual`, `auto` or `hold`, by that command."""
         back = [
             package
             for package in self.on(PackageOutcome.CARRIED, PackageOutcome.BASE)

@@ -43,8 +43,7 @@ class KernelDriver:
         return f"usr/src/{self.name}-{self.version}"
 
     def replaces(self, blacklisted: Collection[str]) -> bool:
-        """Whether this driver may replace one of the `blacklisted` modules, so that the blacklist is there
-        for it.
+        """Whether this driver may replace a `blacklisted` module, so that the blacklist is there for it.
 
         If its rivals are unknown, any module but its own counts.
         """

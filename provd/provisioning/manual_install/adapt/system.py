@@ -67,8 +67,7 @@ def parse_time(output: str) -> int:
 
 
 async def set_clock(run: Run, reference: Clock, *, may_go_back: bool) -> str:
-    """Set the system's clock to `reference`, and return how wrong it was, or an empty text if it is
-    unchanged.
+    """Set the system's clock to `reference`, and return how wrong it was, or "" if it is unchanged.
 
     A system that has reached a time server is left alone. Raises `ProfileFailed` if the clock is ahead and
     may not go back, or if it is still wrong afterwards.

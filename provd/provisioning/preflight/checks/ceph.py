@@ -107,5 +107,4 @@ def _check_osds_survive(facts: RebuildFacts, evidence: str) -> Check:
 
 
 def _osd_disks(facts: RebuildFacts) -> list[str]:
-    """Return the devices of the node that hold data of Ceph."""
     return [device for device, contents in facts.contents.items() if CEPH in contents]

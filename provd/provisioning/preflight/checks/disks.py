@@ -147,5 +147,4 @@ def _doubts(selection: DiskSelection) -> Iterator[str]:
 
 
 def _listed(devices: Iterable[Disk]) -> str:
-    """Return the detailed descriptions of up to 12 disks as a list in words."""
     return listed([disk.detailed for disk in devices], 12)

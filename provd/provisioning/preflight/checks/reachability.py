@@ -291,5 +291,4 @@ def _with_port(old: SystemFiles, port: int, files: re.Pattern[str]) -> list[str]
 
 
 def _nic_names(uplinks: Iterable[Uplink]) -> str:
-    """Return the names of the uplinks' NICs as a sorted list in words."""
     return listed(sorted({link.card for link in uplinks}))

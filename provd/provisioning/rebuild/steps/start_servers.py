@@ -35,7 +35,6 @@ from provd.store.recovery import replace
 
 
 def _names(*listed_steps: Step) -> tuple[str, ...]:
-    """Return the names of the steps."""
     return tuple(step.name for step in listed_steps)
 
 

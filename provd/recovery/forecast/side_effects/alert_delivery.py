@@ -91,5 +91,4 @@ def _why_off(server: Service, downtime: Downtime) -> str:
 
 
 def _effect(message: str, advice: str = "", href: str = "") -> Effect:
-    """Return a forecast note about alert delivery."""
     return Effect(name="alarm", severity=Severity.NOTE, message=message, advice=advice, href=href)

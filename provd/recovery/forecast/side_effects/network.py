@@ -110,7 +110,6 @@ def _lost_unused(downtime: Downtime, role: InfrastructureRole) -> set[int]:
 
 
 def _effect(role: InfrastructureRole, message: str, advice: str) -> Effect:
-    """Return a forecast note about the loss of a network role."""
     return Effect(
         name=role.value, severity=Severity.NOTE, message=message, advice=advice, href="/cluster#servers"
     )

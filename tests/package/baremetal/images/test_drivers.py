@@ -1,6 +1,4 @@
-"""Drivers for the live system, from the kernel package of an ISO. tests/package/baremetal/live_system starts
-them.
-"""
+"""Live system drivers from an ISO's kernel package. tests/package/baremetal/live_system starts them."""
 
 import gzip
 import io

@@ -820,9 +820,7 @@ def what_boots(parts: Parts, host: Host) -> set[Boots | None]:
 async def test_no_installer_after_the_end_of_the_offer(
     parts: Parts, change: str, booted: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Neither DHCP nor the boot script nor the answer file starts an installation, even before the rebuild
-    times out.
-    """
+    """DHCP, boot script and answer file start no installation, even before the rebuild times out."""
 
     async def run(*_: object) -> None:
         await trio.sleep_forever()
