@@ -108,7 +108,7 @@ def _behind_servers(
 
 
 def _awaited(servers: Sequence[GuestRole], coming: Collection[int]) -> list[int]:
-    """Return the IDs of the `infrastructure_guests` that are coming, or none unless they cover every role.
+    """Return the IDs of the `servers` that are coming, or none unless they cover every role.
 
     One of two DNS servers is enough.
     """
