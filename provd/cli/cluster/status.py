@@ -142,7 +142,7 @@ def _node_status(
         pending = client.get(f"/api/hosts/{health['host_id']}/updates", returns=views.PendingView)
     return {
         **health,
-        "release": listed["release"] if listed else None,
+        "release": listed.get("release") if listed else None,
         "guests": system["guests"] if system else None,
         "restart_due": pending.get("restart_due") if pending else None,
         "updates_checked_at": pending["checked_at"] if pending else None,

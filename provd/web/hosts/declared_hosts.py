@@ -3,7 +3,7 @@
 import re
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from typing import Annotated, NotRequired, TypedDict
+from typing import Annotated, TypedDict
 
 from quart import Blueprint, Response, g
 
@@ -26,11 +26,14 @@ class FieldChangeView(TypedDict):
     after: object
 
 
-class HostChangeView(TypedDict):
+class _ChangedHost(TypedDict):
     hostname: str
     is_new: bool
-    fields: NotRequired[Sequence[FieldChangeView]]
-    problem: NotRequired[str]
+
+
+class HostChangeView(_ChangedHost, total=False):
+    fields: Sequence[FieldChangeView]
+    problem: str
     """Why it is not possible."""
 
 

@@ -74,7 +74,7 @@ def test_an_error_of_the_reader_is_not_one_of_the_connection(answering: Answerin
 def test_shows_why_a_large_upload_was_refused_early(answering: Answering) -> None:
     client, _ = answering(response(413, "text/plain", "too large"))
     with pytest.raises(Failed, match="Too large"):
-        client.append("/api/images/uploads/1", 0, bytes(32 << 20))
+        client.append("/api/images/uploads/1", 0, bytes(32 << 20), returns=dict)
 
 
 def test_quotes_names_and_keeps_the_path_of_a_proxy(answering: Answering) -> None:

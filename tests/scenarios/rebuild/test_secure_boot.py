@@ -6,6 +6,7 @@ from deploy.lab.machine.kernel_view import SECURE_BOOT
 from provd.domain.checks import Result
 from provd.provisioning.preflight.checks.secure_boot import secure_boot
 from provd.provisioning.selftest.checks import SelftestRequest
+from provd.proxmox.ssh.shell import shell
 from scenarios.cluster.connecting import connected
 
 
@@ -16,7 +17,7 @@ async def test_blocks_until_the_owner_has_disabled_it(tmp_path):
         preflight = evolve(preflight, install_facts=evolve(preflight.install_facts, config=config))
         selftest = evolve(parts.provisioning.selftest_starter.checks, config=config)
         async with parts.proxmox.admin.open_node("pve1") as session:
-            root = (await session.run('printf %s "$PROVD_ROOT"')).stdout
+            root = (await session.run(shell('printf %s "$PROVD_ROOT"'))).stdout
         variable = tmp_path / root / SECURE_BOOT
         variable.parent.mkdir(parents=True, exist_ok=True)
 

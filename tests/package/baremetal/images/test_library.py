@@ -228,10 +228,10 @@ from provd.config.provisioning import load_config
 from provd.store.change_signal import ChangeSignal
 from provd.store.host_changes import AppState
 from provd.baremetal.images.library import ImageLibrary
-from provd.baremetal.images.import_progress import Progress
+from provd.baremetal.images.import_progress import ImportProgress
 from provd.store.database import open_store
 
-class Die(Progress):
+class Die(ImportProgress):
     def at(self, done, total, seconds=None):
         if done > 4 << 20:
             os.kill(os.getpid(), signal.SIGKILL)

@@ -20,7 +20,7 @@ def context_with(is_running):
         node="pve1", run=AsyncMock(), services=FakeServices({OldMachines: Mock(), HostDeadlines: Mock()})
     )
     machines = context.services[OldMachines]
-    machines.api_answers = machines.nodes.is_running = is_running
+    machines.api_answers = machines.node_machines.is_running = is_running
     return context
 
 
@@ -41,7 +41,9 @@ async def test_it_is_named_as_the_cause_of_a_failed_login_only_if_it_answers(run
 
 async def test_the_last_look_tells_both_systems_apart_by_their_certificates(monkeypatch):
     context = context_with(AsyncMock(return_value=True))
-    context.services[OldMachines].nodes.connection.remembered = lambda: [SimpleNamespace(fingerprint="old")]
+    context.services[OldMachines].node_machines.connection.remembered = lambda: [
+        SimpleNamespace(fingerprint="old")
+    ]
     monkeypatch.setattr(steps.certificate, "parse_fingerprint", Mock(side_effect=["old", "new"]))
     await steps._require_old_system_off(context)
     with pytest.raises(JoinFailed, match="runs again"):

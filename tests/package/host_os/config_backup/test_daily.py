@@ -193,7 +193,7 @@ async def test_a_half_restored_system_never_replaces_a_good_snapshot(cluster_nod
 
     for _ in ("pinned", "repaired, but not saved again"):
         facts = await cluster_node.replacement()
-        assert facts.backup.id == good.id
+        assert facts.config_backup.id == good.id
         assert f"--saved-settings {newest.id}" in checks.configuration_backup(facts).advice
         assert (
             cluster_node.parts.store.read(lambda db: config_backup.latest(db, cluster_node.host.id)).id

@@ -123,7 +123,10 @@ async def test_the_gate_honours_a_correction(read, storage, is_denied):
     assert bool(blocked(RESTART, await read(RESTART, *guests))) is is_denied
     assert (
         bool(
-            blocked(RESTART, await read(RESTART, *guests, servers=InfrastructureGuests(corrections=(word,))))
+            blocked(
+                RESTART,
+                await read(RESTART, *guests, infrastructure_guests=InfrastructureGuests(corrections=(word,))),
+            )
         )
         is not is_denied
     )
@@ -131,7 +134,7 @@ async def test_the_gate_honours_a_correction(read, storage, is_denied):
 
 async def test_the_owner_names_the_guest_of_the_qdevice(read):
     record = InfrastructureGuests(corrections=(Correction(vmid=100, role=InfrastructureRole.QDEVICE),))
-    facts = await with_qdevice(read, SHUTS_DOWN, "10.0.0.50", fixed=[100], servers=record)
+    facts = await with_qdevice(read, SHUTS_DOWN, "10.0.0.50", fixed=[100], infrastructure_guests=record)
     assert found(SHUTS_DOWN, facts, "quorum").final
 
 

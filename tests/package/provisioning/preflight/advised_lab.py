@@ -94,7 +94,7 @@ class Lab:
                 old_system_is_off=has("--old-system-is-off"),
                 lower_expected_votes=has("--lower-expected-votes"),
             )
-            asked = evolve(asked, survey=facts.survey, newcomer=facts, snapshot=sentinel.saved_settings)
+            asked = evolve(asked, survey=facts.survey, newcomer=facts, config_backup=sentinel.saved_settings)
             names = ("access", "old_system", "quorum", "new_key", "ha")
             return [getattr(replacement, name)(asked) for name in names]
         if purpose in (Purpose.RESTART, Purpose.MAINTENANCE) and (node := check_running_node(facts)).blocks:

@@ -106,25 +106,27 @@ def test_a_router_stops_and_a_name_server_unless_there_is_a_spare():
         (used(InfrastructureRole.NAME_SERVER, 9), 0),
         (used(InfrastructureRole.NAME_SERVER, 9)[1:], 1),
     ]:
-        assert len(list(of_network(downtime(DNS, servers=SERVERS.seeing(services=spare))))) == left
+        assert (
+            len(list(of_network(downtime(DNS, infrastructure_guests=SERVERS.seeing(services=spare))))) == left
+        )
 
 
 def test_a_node_can_be_the_name_server_itself():
     servers = evolve(
         SERVERS, services=(Service(role=InfrastructureRole.NAME_SERVER, host="10.0.0.11", node="pve2"),)
     )
-    [names] = of_network(downtime(servers=servers))
+    [names] = of_network(downtime(infrastructure_guests=servers))
     assert names.message == "Names would not resolve without pve1, because it is the DNS server."
 
 
 def test_the_owner_can_deny_a_router_that_is_only_guessed():
     servers = evolve(SERVERS, services=used(InfrastructureRole.GATEWAY, 9))
-    [guess] = of_network(downtime(ROUTER, servers=servers))
+    [guess] = of_network(downtime(ROUTER, infrastructure_guests=servers))
     assert "deny 101 gateway" in guess.advice
     denied = evolve(
         servers, corrections=(Correction(vmid=ROUTER, role=InfrastructureRole.GATEWAY, is_denied=True),)
     )
-    assert list(of_network(downtime(ROUTER, servers=denied))) == []
+    assert list(of_network(downtime(ROUTER, infrastructure_guests=denied))) == []
 
 
 @pytest.mark.parametrize(

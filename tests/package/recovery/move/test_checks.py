@@ -77,7 +77,9 @@ async def test_the_only_node_with_the_router_is_sent_to_a_move_that_passes(read)
     )
     facts = seen(
         facts,
-        servers=InfrastructureGuests(corrections=(Correction(vmid=100, role=InfrastructureRole.GATEWAY),)),
+        infrastructure_guests=InfrastructureGuests(
+            corrections=(Correction(vmid=100, role=InfrastructureRole.GATEWAY),)
+        ),
     )
     assert "network-boot" in rebuild(facts)
     assert any(

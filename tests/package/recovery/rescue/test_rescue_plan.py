@@ -458,7 +458,7 @@ def test_a_share_only_stays_on_the_dead_node_if_that_has_served_it(host, stays):
     container = guest(100, "rootfs: nas:a", "mp0: /mnt/cloud/files,mp=/data")
     servers = InfrastructureGuests(services=(share,))
     layout = DeadNode().in_cluster("", {}, servers, cluster(3, 3).nodes)
-    row = rows(facts(container, servers=servers, layout=layout))[100]
+    row = rows(facts(container, infrastructure_guests=servers, layout=layout))[100]
     [loss] = row.losses
     expected = "stays on pve3" if stays else f"is on a share: mount {host} at /mnt/cloud on {row.target} too"
     assert loss.reason == f"/mnt/cloud/files {expected}"

@@ -76,7 +76,7 @@ def test_each_page_that_a_message_names_exists():
 def test_the_table_of_contents_lists_every_page():
     listed = [page.name for chapter in manual.chapters().values() for page in chapter]
     assert [manual.START, manual.CONTENTS, *listed] == list(manual.pages())
-    assert {file.stem for file in (manual.root() / manual.DOCS).iterdir()} == {manual.CONTENTS, *listed}
+    assert {file.stem for file in (manual.root() / manual.DOCS).glob("*.md")} == {manual.CONTENTS, *listed}
 
 
 def test_the_command_shows_a_former_page_from_its_heading_on():

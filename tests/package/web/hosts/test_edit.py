@@ -36,7 +36,7 @@ async def edit(parts, host, **body):
 async def add_cluster_node(parts, name, mac=None, address="192.0.2.5"):
     links = (Link("eno1", Mac.parse(mac)),) if mac else ()
     node = NodeMachine(name=name, cluster="lab", addresses=(address,), machine=Identity(links=links))
-    await parts.store.write(partial(node_machines.put, cluster_node=node))
+    await parts.store.write(partial(node_machines.put, node=node))
 
 
 async def test_changes_only_what_is_given(parts):
