@@ -61,7 +61,11 @@ def run(monkeypatch):
                 return look.stored.node
 
             return run_orders.QueuedOrder(
-                rank, guest, AsyncMock(bring=bring, start=start, label=f"VM {guest.vmid}")
+                rank,
+                guest,
+                AsyncMock(
+                    bring=bring, start=start, waits_for_consent=lambda: False, label=f"VM {guest.vmid}"
+                ),
             )
 
         monkeypatch.setattr(run_orders, "wait_until_answers", wait_until_answers)
