@@ -35,7 +35,7 @@ from provd.operations.context import Context
 from provd.proxmox.read import guests
 from provd.proxmox.read.guests import StoredGuest
 from provd.store import unfinished_steps
-from provd.store.guests import guest_orders, guest_progress
+from provd.store.guests import final_backup, guest_orders, guest_progress
 from provd.store.host_changes import Change
 from provd.store.recovery import discarded_old_data, failback, replace
 
@@ -104,6 +104,8 @@ class GuestActions:
         past = context.store.read(lambda db: replace.current(db, context.host_id))
         if past is None or context.operation.kind is Kind.RESCUE:
             return False
+        if self.order.vmid in context.store.read(lambda db: final_backup.of(db, context.host_id)):
+            return False  # The step that brings such a guest back takes it off the list unless it fails.
         may_wait = any(chosen.vmid == self.order.vmid and chosen.needs_all_data for chosen in past.restores)
         return may_wait and bool(self._came_without())
 

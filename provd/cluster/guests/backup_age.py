@@ -3,7 +3,7 @@
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.condition import Backup, GuestCondition
-from provd.domain.guests.data_sources import Source, rank_sources
+from provd.domain.guests.data_sources import Doubt, Source, rank_sources
 from provd.domain.operations import Kind
 from provd.domain.text.wording import listed
 from provd.operations.context import Context
@@ -15,18 +15,26 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
     """Raise `ClusterFailed` if the backup is older than the one that the plan of the replacement has shown.
 
     If the plan could show none, it raises if the guest may have newer data. A newer backup than the confirmed
-    one is always accepted. The owner can still order an older one from the list of guests.
+    one is accepted, unless it lacks a volume of the replica. The list of guests still offers each.
     """
     past = context.store.read(lambda db: replace.current(db, context.host_id))
     if past is None or context.operation.kind is Kind.RESCUE:
         return
-    may_be_outdated = rank_sources(guest).may_have_newer_data(now())
+    ranking = rank_sources(guest)
+    has_fuller_replica = Doubt.FULLER_REPLICA in ranking.doubts_against_restore(now())
+    may_be_outdated = ranking.may_have_newer_data(now())
     for shown in (restore.shown for restore in past.restores if restore.vmid == guest.vmid):
         if shown is None and not guest.is_backup_chosen and may_be_outdated:
             raise ClusterFailed(
                 f"it may have newer data than {backup.volume}, which the plan has not shown. Check the "
                 f"storages with `pvesm status`. Then `provd host guests {context.host.hostname}` shows "
                 "its newest backup and its replica"
+            )
+        was_shown = shown is not None and shown.volume == backup.volume
+        if has_fuller_replica and not was_shown and not guest.is_backup_chosen:
+            raise ClusterFailed(
+                f"its replica has a volume that {backup.volume} lacks, which the plan has not shown. "
+                f"`provd host guests {context.host.hostname}` offers both"
             )
         # A node in another time zone gives the same backup another time.
         if shown is not None and backup.volume != shown.volume and backup.at.timestamp() < shown.timestamp:

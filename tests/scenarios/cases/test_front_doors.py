@@ -85,7 +85,6 @@ async def test_a_new_disk_leads_to_a_move_which_erases_nothing(tmp_path):
             await terminal.converse(
                 "host recover pve3",
                 Answer("How does pve3 come back?"),
-                Answer("Is the old system off", "y"),
                 Answer("This locks the old pve3 out", "y"),
             )
         )[0] == 0

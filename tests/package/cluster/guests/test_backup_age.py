@@ -1,7 +1,7 @@
 """A replacement restores no older backup than its plan has shown."""
 
 from datetime import UTC, datetime, timedelta
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from attrs import evolve
@@ -10,9 +10,10 @@ from package.cluster.dead_node.dead_node_lab import SAVED, VM
 from package.cluster.dead_node.dead_node_lab import lab as lab
 from package.operations.step_lab import context_on
 from package.provisioning.preflight.rebuild_facts import cluster
+from provd.cluster.guests import actions
 from provd.cluster.guests.backup_age import require_planned_age, warn_of_unread_storages
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.condition import Backup, GuestCondition
+from provd.domain.guests.condition import Backup, GuestCondition, Place, Replica, VolumeCondition
 from provd.domain.guests.guest_orders import finding_of
 from provd.domain.operations import Kind
 from provd.domain.recovery.replace import GuestRestore, Replacement, ShownBackup
@@ -76,3 +77,29 @@ async def test_the_list_of_guests_offers_the_backup_within_reach(lab):
     found = await lab.recovery(VM)
     assert found.backup.volume == older
     assert "restore" in finding_of(found).actions
+
+
+async def test_a_backup_that_no_plan_has_shown_must_have_the_volumes_of_the_replica(parts):
+    context = await context_on(parts, None)
+    restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp())))
+    plan = Replacement(server_type="node", restores=(restore,))
+    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    newer = backup("pbs:new", 2)
+    found = guest(100, backup=newer, replica=Replica("pve2", SHOWN, frozenset({"scsi1"})))
+    found = evolve(found, volumes=[VolumeCondition("scsi1", "tank:a", Place.ABSENT)])
+    with pytest.raises(ClusterFailed, match=r"pbs:new lacks.*provd host guests pve1"):
+        require_planned_age(context, found, newer)
+    require_planned_age(context, evolve(found, is_backup_chosen=True), newer)
+    require_planned_age(context, found, backup("nas:shown", 0))
+
+
+@pytest.mark.parametrize(("with_final_backup", "waits"), [((), True), ((100,), False)])
+async def test_an_incomplete_guest_only_waits_where_it_stays_on_the_list(
+    parts, monkeypatch, with_final_backup, waits
+):
+    context = await context_on(parts, None)
+    plan = Replacement(server_type="node", restores=(GuestRestore(vmid=100, needs_all_data=True),))
+    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    monkeypatch.setattr(actions.final_backup, "of", lambda *_: with_final_backup)
+    monkeypatch.setattr(actions.guest_orders, "of", lambda *_: [Mock(came_without=("mp0",))])
+    assert actions.GuestActions(context, Mock(), Mock(vmid=100), False).waits_for_consent() == waits
