@@ -1,15 +1,16 @@
-// The snapshots of a member, and the dialog that replaces it: provd sends the form again after each change.
+// The configuration backups of a node, and the dialog that replaces it: provd sends the form again after each change.
 
 import { Problem, fragment, post } from "../common/api.js";
 import { attempt, say } from "../common/attempt.js";
 import { showPasswordProblem, wireForm } from "../common/forms.js";
-import { merge, refresh } from "../events/refresh.js";
+import { merge, parse, refresh } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
 import { forgetOnto, loadSheet, onto, showLoginProblem, wireOnto } from "./onto.js";
 
 const byStick = () => byId("replace-stick").checked;
 // provd decides for each request whether the confirmation of this rescue still counts.
 const confirmingRescue = (form) => form.querySelector("[data-rescue]:checked")?.dataset.rescue;
+const isRecommended = (box) => "recommended" in box.dataset;
 
 function requestOf(form) {
   const data = new FormData(form);
@@ -37,8 +38,10 @@ export function wireReplace(id) {
   const blank = form().cloneNode(true);
   let checks = 0;
   let hasOwnCards = false;
-  let hasOwnGuests = false;
   let hasOwnWay = false;
+  // By guest ID: whether to restore it, if the operator has decided that.
+  const ownGuests = new Map();
+  const isWanted = (box) => ownGuests.get(box.value) ?? isRecommended(box);
 
   function showWay() {
     hasOwnCards = false;
@@ -47,18 +50,30 @@ export function wireReplace(id) {
     if (byStick()) loadSheet(`/api/hosts/${id}/installer-sheet`);
   }
 
+  // Returns the form with the results of the checks. provd proposes the cards again until the operator changes one,
+  // and each guest about which the operator has not decided.
+  async function checkedForm(request) {
+    const cards = hasOwnCards ? request.cards : undefined;
+    const ask = (guests) => fragment("POST", `${path}?dry_run=true`, { ...request, cards, restore_guests: guests });
+    const html = await ask(ownGuests.size ? request.restore_guests : undefined);
+    const boxes = [...parse(html).querySelectorAll("[name=restore_guests]")];
+    if (boxes.every((box) => box.checked === isWanted(box))) return html;
+    return ask(boxes.filter(isWanted).map((box) => Number(box.value)));
+  }
+
+  function chooseGuest(box) {
+    // A tick that only follows the recommendation ends with it.
+    if (box.checked && isRecommended(box)) ownGuests.delete(box.value);
+    else ownGuests.set(box.value, box.checked);
+  }
+
   async function check(request = requestOf(form())) {
     const mine = ++checks;
     byId("replace-go").disabled = true;
     setText(byId("replace-verdict"), "Checking…");
     showPasswordProblem(form());
     try {
-      // Until the operator changes the cards or guests, provd proposes them again, for example after an inspection.
-      const html = await fragment("POST", `${path}?dry_run=true`, {
-        ...request,
-        cards: hasOwnCards ? request.cards : undefined,
-        restore_guests: hasOwnGuests ? request.restore_guests : undefined,
-      });
+      const html = await checkedForm(request);
       // Only the last check counts, in whatever order they end.
       if (mine === checks) merge(form(), html);
     } catch (problem) {
@@ -88,7 +103,7 @@ export function wireReplace(id) {
       // No consent outlasts the dialog: a reset would bring back the ticks of an earlier answer.
       form().replaceWith(blank.cloneNode(true));
       byId("replace-title").focus();
-      hasOwnGuests = false;
+      ownGuests.clear();
       hasOwnWay = false;
       showWay();
       await check({ keep_root_password: true, start_as_before: true });
@@ -108,7 +123,8 @@ export function wireReplace(id) {
     }
   });
 
-  dialog.addEventListener("change", ({ target: { name } }) => {
+  dialog.addEventListener("change", ({ target }) => {
+    const { name } = target;
     if (name === "way") {
       hasOwnWay = true;
       showWay();
@@ -118,7 +134,7 @@ export function wireReplace(id) {
       check({ ...requestOf(form()), disks: [], serial: undefined, server_type: undefined });
     } else if (name && name !== "hostname") {
       hasOwnCards ||= name.startsWith("card-");
-      hasOwnGuests ||= name === "restore_guests";
+      if (name === "restore_guests") chooseGuest(target);
       check();
     }
   });

@@ -13,7 +13,7 @@ from provd.cluster.dead_node import confirmation
 from provd.cluster.dead_node.is_dead import is_dead
 from provd.cluster.dead_node.power_check import OldMachines
 from provd.cluster.guests import ha, move_config, temporary_options, unfinished
-from provd.cluster.guests.backup_age import require_planned_age, warn_of_unread_storages
+from provd.cluster.guests.backup_age import planned_restore, require_planned_age, warn_of_unread_storages
 from provd.cluster.guests.move_config import UnfinishedMove
 from provd.cluster.guests.recheck import GuestObservation, GuestObserver, run_on_node
 from provd.cluster.guests.restore import restore, settle
@@ -29,7 +29,6 @@ from provd.domain.guests.data_sources import rank_sources
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.guests.recovery_options import in_older_backups
-from provd.domain.operations import Kind
 from provd.domain.text.untrusted_json import one_line
 from provd.operations.context import Context
 from provd.proxmox.read import guests
@@ -37,7 +36,7 @@ from provd.proxmox.read.guests import StoredGuest
 from provd.store import unfinished_steps
 from provd.store.guests import final_backup, guest_orders, guest_progress
 from provd.store.host_changes import Change
-from provd.store.recovery import discarded_old_data, failback, replace
+from provd.store.recovery import discarded_old_data, failback
 
 
 @frozen
@@ -101,13 +100,12 @@ class GuestActions:
     def waits_for_consent(self) -> bool:
         """Whether a replacement has restored it without some data, and leaves its start to the owner."""
         context = self.context
-        past = context.store.read(lambda db: replace.current(db, context.host_id))
-        if past is None or context.operation.kind is Kind.RESCUE:
+        planned = planned_restore(context, self.order.vmid)
+        if planned is None or not planned.needs_all_data:
             return False
         if self.order.vmid in context.store.read(lambda db: final_backup.of(db, context.host_id)):
             return False  # The step that brings such a guest back takes it off the list unless it fails.
-        may_wait = any(chosen.vmid == self.order.vmid and chosen.needs_all_data for chosen in past.restores)
-        return may_wait and bool(self._came_without())
+        return bool(self._came_without())
 
     def _came_without(self) -> list[str]:
         tasks = self.context.store.read(lambda db: guest_orders.of(db, self.context.host_id, self.order.vmid))

@@ -5,10 +5,19 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.guests.condition import Backup, GuestCondition
 from provd.domain.guests.data_sources import Doubt, Source, rank_sources
 from provd.domain.operations import Kind
+from provd.domain.recovery.replace import GuestRestore
 from provd.domain.text.wording import listed
 from provd.operations.context import Context
 from provd.store.database import now
 from provd.store.recovery import replace
+
+
+def planned_restore(context: Context, vmid: int) -> GuestRestore | None:
+    """Return what the host's replacement has planned for a guest. A rescue has its own orders."""
+    past = context.store.read(lambda db: replace.current(db, context.host_id))
+    if past is None or context.operation.kind is Kind.RESCUE:
+        return None
+    return next((restore for restore in past.restores if restore.vmid == vmid), None)
 
 
 def require_planned_age(context: Context, guest: GuestCondition, backup: Backup) -> None:
@@ -17,32 +26,31 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
     If the plan could show none, it raises if the guest may have newer data. A newer backup than the confirmed
     one is accepted, unless it lacks a volume of the replica. The list of guests still offers each.
     """
-    past = context.store.read(lambda db: replace.current(db, context.host_id))
-    if past is None or context.operation.kind is Kind.RESCUE:
+    if (planned := planned_restore(context, guest.vmid)) is None:
         return
     ranking = rank_sources(guest)
     has_fuller_replica = Doubt.FULLER_REPLICA in ranking.doubts_against_restore(now())
     may_be_outdated = ranking.may_have_newer_data(now())
-    for shown in (restore.shown for restore in past.restores if restore.vmid == guest.vmid):
-        if shown is None and not guest.is_backup_chosen and may_be_outdated:
-            raise ClusterFailed(
-                f"it may have newer data than {backup.volume}, which the plan has not shown. Check the "
-                f"storages with `pvesm status`. Then `provd host guests {context.host.hostname}` shows "
-                "its newest backup and its replica"
-            )
-        was_shown = shown is not None and shown.volume == backup.volume
-        if has_fuller_replica and not was_shown and not guest.is_backup_chosen:
-            raise ClusterFailed(
-                f"its replica has a volume that {backup.volume} lacks, which the plan has not shown. "
-                f"`provd host guests {context.host.hostname}` offers both"
-            )
-        # A node in another time zone gives the same backup another time.
-        if shown is not None and backup.volume != shown.volume and backup.at.timestamp() < shown.timestamp:
-            raise ClusterFailed(
-                f"the plan had the backup {shown.volume}, but {context.node} can only use the "
-                f"older {backup.volume}. Check the storages with `pvesm status`. Then "
-                f"`provd host guests {context.host.hostname}` offers the newest backup within reach"
-            )
+    shown = planned.shown
+    if shown is None and not guest.is_backup_chosen and may_be_outdated:
+        raise ClusterFailed(
+            f"it may have newer data than {backup.volume}, which the plan has not shown. Check the "
+            f"storages with `pvesm status`. Then `provd host guests {context.host.hostname}` shows "
+            "its newest backup and its replica"
+        )
+    was_shown = shown is not None and shown.volume == backup.volume
+    if has_fuller_replica and not was_shown and not guest.is_backup_chosen:
+        raise ClusterFailed(
+            f"its replica has a volume that {backup.volume} lacks, which the plan has not shown. "
+            f"`provd host guests {context.host.hostname}` offers both"
+        )
+    # A node in another time zone gives the same backup another time.
+    if shown is not None and backup.volume != shown.volume and backup.at.timestamp() < shown.timestamp:
+        raise ClusterFailed(
+            f"the plan had the backup {shown.volume}, but {context.node} can only use the "
+            f"older {backup.volume}. Check the storages with `pvesm status`. Then "
+            f"`provd host guests {context.host.hostname}` offers the newest backup within reach"
+        )
 
 
 async def warn_of_unread_storages(context: Context, guest: GuestCondition) -> None:

@@ -256,6 +256,10 @@ class NodeWatch:
                 await self._read_warnings()
             return is_seen or lacks_only_quorum(old.values()) != lacks_only_quorum(new.values())
 
+    def is_warning_accepted(self, name: str) -> bool:
+        """Whether the owner has chosen to lose what a start of the node would discard."""
+        return self._warnings.is_accepted(name)
+
     def _warning(self, name: str, reading: Reading) -> str:
         """Return the warning against starting the node, or an empty text if it may be started."""
         return self._warnings.of(name, reading.contact, self._survey)

@@ -89,11 +89,12 @@ def next_step_of(parts: Parts, host: Host, outage: NodeOutage | None) -> NextSte
     """Return the next step of the node's recovery as far as provd knows. None if it is in no recovery."""
     facts = recovery_facts(parts, host)
     if outage is not None:  # The health checks notice an outage before the check of the cluster does.
+        is_accepted = parts.monitoring.node_watch.is_warning_accepted(host.hostname)
         facts = evolve(
             facts,
             presence=NodePresence.OFFLINE if outage.is_confirmed else NodePresence.SILENT,
             has_other_nodes=not outage.is_only_node,
-            needs_rescue=not outage.is_rescued or bool(outage.warning),
+            needs_rescue=not outage.is_rescued or (bool(outage.warning) and not is_accepted),
         )
     elif facts.presence is not NodePresence.ONLINE or not (facts.open_tasks or facts.rescued):
         return None

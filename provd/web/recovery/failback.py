@@ -93,10 +93,11 @@ def return_card(parts: Parts, host: Host) -> dict[str, object]:
     return {"guests": len(guests), "names": names, "volumes": len(unused_volumes)}
 
 
-async def plan_failback(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
+async def plan_failback(parts: Parts, host: Host, vmids: Sequence[int] | None = None) -> ReturnView:
     """Query the node, save the observation, and return the failback plan for these guests and old volumes.
 
-    Raises `Conflict` if the host is busy or cannot be queried.
+    Without `vmids`, it plans for all rescued guests. Raises `Conflict` if the host is busy or cannot be
+    queried.
     """
     read = parts.store.read
     admin = parts.proxmox.admin
@@ -128,11 +129,9 @@ async def plan_failback(parts: Parts, host: Host, vmids: Sequence[int]) -> Retur
     planner = read(lambda db: record.planner_for(db, host.id, observation, admin, parts.baremetal.protection))
     names = {unused.volume.name for unused in read(lambda db: failback.unused_volumes(db, host.id))}
     old = read(lambda db: failback.old_volumes(db, host.id))
+    chosen = list(guests.values()) if vmids is None else [guests[vmid] for vmid in vmids]
     return {
-        "guests": [
-            _guest_view(planned)
-            for planned in await planner.planned_failbacks([guests[vmid] for vmid in vmids])
-        ],
+        "guests": [_guest_view(planned) for planned in await planner.planned_failbacks(chosen)],
         "volumes": [_volume_view(unused, planner, is_unused=unused.volume.name in names) for unused in old],
     }
 

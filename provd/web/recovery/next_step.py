@@ -74,7 +74,7 @@ async def _check(parts: Parts, host_id: HostId, request: NextStepRequest) -> Nex
     elif facts.presence is NodePresence.ONLINE and not found.is_begun:
         await parts.recovery.task_list.refresh(host_id, adds=True)
         host = parts.app_state.host(host_id)
-        failback = await plan_failback(parts, host, tuple(facts.rescued))
+        failback = await plan_failback(parts, host)
         stuck = [guest["vmid"] for guest in failback["guests"] if not guest["can_return"]]
         facts = evolve(recovery_facts(parts, host), cannot_return=stuck)
     found = next_step(facts, request)

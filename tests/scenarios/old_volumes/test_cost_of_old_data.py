@@ -286,6 +286,9 @@ async def test_discarded_old_data_can_be_kept_until_the_node_is_back(tmp_path):
         await lab.world.when(
             partial(lab.world.call, "GET", "/api/health"), lambda found: command in str(found)
         )
+        answer = await lab.world.call("POST", f"/api/hosts/{lab.host['id']}/recovery/check", {})
+        assert answer["step"] == "replace"
+        assert answer["message"] in (await lab.world.client.get(f"/hosts/{lab.host['id']}")).text
         await lab.provd(f"{command} -y --wait")
         await lab.world.power_on_node(lab.machine)
         await lab.until_nothing_is_left()

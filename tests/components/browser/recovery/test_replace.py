@@ -5,6 +5,7 @@ import time
 from playwright.sync_api import expect
 
 from deploy.lab.cluster.state import Guest, Storage
+from deploy.lab.cluster.storage import contents
 from support.browser.homelab import open_homelab
 from support.browser.live import compare
 from support.browser.pages import open_page
@@ -89,3 +90,42 @@ def test_each_opening_takes_the_tick_from_the_present_answer(tmp_path, visit):
         expect(page.locator("#replace-off-kept")).to_be_checked()
         page.locator("#replace-again").click()
         expect(page.locator("#replace-off")).not_to_be_checked()
+
+
+def test_a_guest_follows_the_recommendation_until_the_owner_decides_about_it(tmp_path, visit):
+    def keep_backups_of(*vmids):
+        with lab.world.cluster.edit() as state:
+            backups = {BACKUP.replace("102", str(vmid)): time.time() for vmid in vmids}
+            contents.storage_of(state, "nas").backups = backups
+
+    with open_homelab(tmp_path / "lab", trusted=True) as lab:
+        lab.start()
+        old = lab.world.node_machine(2)
+        host = lab.do(lab.world.register_node, old)
+        lab.do(lab.world.power_on_node, old)
+        with lab.world.cluster.edit() as state:
+            nas = Storage(storage="nas", type="nfs", content="backup", shared=True)
+            state.storages += [nas, Storage(storage="local-lvm", type="lvmthin")]
+            for vmid in (101, 102, 103):
+                state.guests.append(
+                    Guest(vmid=vmid, node="pve2", config={"scsi0": f"local-lvm:vm-{vmid}-disk-0"})
+                )
+        keep_backups_of(101, 102)
+        lab.call("POST", "/api/cluster")
+        lab.do(lab.world.power_off, old)
+        lab.call("POST", "/api/cluster")
+        page = visit(lab, motion="reduce")
+        open_page(page, f"/hosts/{host['id']}")
+        page.get_by_role("button", name="Replace…").click()
+        page.locator("#replace-guest-101").uncheck()
+        expect(page.locator("#replace-verdict")).not_to_have_text("Checking…")
+
+        keep_backups_of()
+        page.locator("#replace-again").click()
+        expect(page.locator("[name=restore_guests]:checked")).to_have_count(0)
+
+        keep_backups_of(101, 102, 103)
+        page.locator("#replace-again").click()
+        expect(page.locator("#replace-guest-103")).to_be_checked()
+        expect(page.locator("#replace-guest-102")).to_be_checked()
+        expect(page.locator("#replace-guest-101")).not_to_be_checked()
