@@ -22,7 +22,7 @@ from provd.domain.hosts import (
 )
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.domain.provisioning.layout import Layout
-from provd.store.database import ROWS_KNOWN, Db, parse_optional_timestamp, parse_timestamp, timestamp
+from provd.store.database import ROWS_KNOWN, Db, timestamp
 from provd.store.host_options import options_from_json, options_to_json
 from provd.store.json_columns import from_json, to_json
 from provd.store.rows import from_row
@@ -346,23 +346,11 @@ def sightings(db: Db, replaced: HostId | None = None) -> list[Sighting]:
 
 @lru_cache(maxsize=ROWS_KNOWN)
 def _host_from_row(row: sqlite3.Row) -> Host:
-    return Host(
-        id=HostId(row["id"]),
-        hostname=row["hostname"],
-        mac=Mac(row["mac"]),
-        server_type=row["server_type"],
+    return from_row(
+        row,
+        Host,
         options=options_from_json(row["options"]),
-        state=State(row["state"]),
-        state_since=parse_timestamp(row["state_since"]),
-        registered_at=parse_timestamp(row["registered_at"]),
         ip=ip_address(row["ip"]) if row["ip"] else None,
-        hardware_id=row["hardware_id"],
-        memory_mib=row["memory_mib"],
-        inventory_pending=bool(row["inventory_pending"]),
-        retry_until=parse_optional_timestamp(row["retry_until"]),
-        armed_until=parse_optional_timestamp(row["armed_until"]),
-        address_used_at=parse_optional_timestamp(row["address_used_at"]),
-        protected=row["protected"],
         layout=from_json(row["layout"], Layout) if row["layout"] else None,
         needs=from_json(row["needs"], MachineNeeds) if row["needs"] else NO_NEEDS,
     )

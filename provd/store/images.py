@@ -8,7 +8,8 @@ from attrs import frozen
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.provisioning.products import Product
-from provd.store.database import Db, parse_timestamp, timestamp
+from provd.store.database import Db, timestamp
+from provd.store.rows import from_row
 
 _IMAGES = "SELECT * FROM images LEFT JOIN proven_images USING (sha256)"
 _PROVE = """
@@ -148,17 +149,9 @@ def remove(db: Db, image_id: int) -> None:
 
 
 def _image_from_row(row: sqlite3.Row) -> Image:
-    return Image(
-        id=row["id"],
-        name=row["name"],
-        product=row["product"],
-        release=row["release"],
-        sha256=row["sha256"],
-        size=row["size"],
-        mode_offset=row["mode_offset"],
-        prepared_sha256=row["prepared_sha256"],
-        imported_at=parse_timestamp(row["imported_at"]),
-        is_default=bool(row["is_default"]),
+    return from_row(
+        row,
+        Image,
         proven_by=None if row["is_wrong"] else row["operation_id"],
         refuted_by=row["operation_id"] if row["is_wrong"] else None,
     )

@@ -19,7 +19,8 @@ from provd.domain.hosts import Host, HostId, Mac, OperationId
 from provd.domain.lifecycle import ALL_STATES, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, Outcome
 from provd.store import hosts
-from provd.store.database import ROWS_KNOWN, Db, parse_optional_timestamp, parse_timestamp, timestamp
+from provd.store.database import ROWS_KNOWN, Db, parse_timestamp, timestamp
+from provd.store.rows import from_row
 
 DURATION_BOUNDS = (60, 300, 600, 900, 1200, 1800, 2700, 3600, 7200)
 """The upper bounds of the buckets of `durations`, in seconds."""
@@ -340,20 +341,12 @@ def count_answer(db: Db, operation_id: OperationId) -> None:
 
 @lru_cache(maxsize=ROWS_KNOWN)
 def _operation_from_row(row: sqlite3.Row) -> Operation:
-    return Operation(
-        id=OperationId(row["id"]),
-        host_id=row["host_id"],
-        hostname=row["hostname"],
-        kind=Kind(row["kind"]),
-        started_by=row["started_by"],
-        started_at=parse_timestamp(row["started_at"]),
+    return from_row(
+        row,
+        Operation,
         outcome=Outcome(row["outcome"]) if row["outcome"] else None,
         reason=Reason(row["cause"], json.loads(row["evidence"]), json.loads(row["advice"])),
-        finished_at=parse_optional_timestamp(row["finished_at"]),
         ending=Outcome(row["ending"]) if row["ending"] else None,
-        paused=row["paused"],
-        test_minutes=row["test_minutes"],
-        is_first_installation=bool(row["is_first_installation"]),
     )
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from provd.domain.errors import StoreError
 from provd.store.database import BUSY_MILLISECONDS, Db
+from provd.store.rows import UnmigratedRow
 
 SQLITE_VERSION = sqlite3.sqlite_version
 
@@ -23,7 +24,7 @@ def open_read_only(path: Path) -> Iterator[Db]:
     except (OSError, sqlite3.Error) as exc:
         raise StoreError(f"cannot open the database {path}: {getattr(exc, 'strerror', exc)}") from exc
     with closing(db):
-        db.row_factory = sqlite3.Row
+        db.row_factory = UnmigratedRow
         try:
             db.execute("PRAGMA trusted_schema = OFF")
             db.execute("BEGIN")

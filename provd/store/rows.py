@@ -2,9 +2,13 @@
 
 import sqlite3
 from datetime import datetime
-from typing import TypeVar
+from functools import cache
+from typing import TypeVar, cast, get_args
 
+import attrs
 import cattrs
+from cattrs.dispatch import StructureHook
+from cattrs.gen import AttributeOverride
 
 from provd.domain.hosts import Mac
 from provd.store.database import parse_timestamp
@@ -16,9 +20,36 @@ _CONVERTER.register_structure_hook(datetime, lambda text, _: parse_timestamp(tex
 _CONVERTER.register_structure_hook(Mac, lambda text, _: Mac(text))
 
 
-def from_row(row: sqlite3.Row, kind: type[T]) -> T:
-    """Return a `kind` with each column converted to the type of the field with the same name.
+class UnmigratedRow(sqlite3.Row):
+    """A row of a database that may have an older schema. A field without a column gets its default."""
 
-    Other columns are ignored, and a field without a column gets its default. JSON columns are not parsed.
+
+def from_row(row: sqlite3.Row, kind: type[T], /, **given: object) -> T:
+    """Return a `kind` with the `given` fields. Each other field is converted from the column of its name.
+
+    Other columns are ignored. Raises `IndexError` if one is missing, except in an `UnmigratedRow`.
     """
-    return _CONVERTER.structure(dict(row), kind)
+    for name, column, field_type, convert in _conversions(cast("type", kind), frozenset(given)):
+        if isinstance(row, UnmigratedRow) and column not in dict(row):
+            continue
+        given[name] = None if (value := row[column]) is None else convert(value, field_type)
+    return kind(**given)
+
+
+@cache
+def _conversions(kind: type, given: frozenset[str]) -> list[tuple[str, str, object, StructureHook]]:
+    """Return the name, column, type and conversion of each field that is not given."""
+    fields = (field for field in attrs.fields(kind) if field.name not in given)
+    return [
+        (
+            field.name,
+            _released_name(field.type) or field.name,
+            field.type,
+            _CONVERTER.get_structure_hook(field.type),
+        )
+        for field in fields
+    ]
+
+
+def _released_name(field_type: object) -> str | None:
+    return next((note.rename for note in get_args(field_type) if isinstance(note, AttributeOverride)), None)

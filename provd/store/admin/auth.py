@@ -11,7 +11,7 @@ from attrs import frozen
 from provd.domain.activity import Event
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.roles import Role
-from provd.store.database import Db, parse_timestamp, timestamp
+from provd.store.database import Db, timestamp
 from provd.store.rows import from_row
 
 TOKEN_COLUMNS = "id, name, role, created_at, expires_at, last_used_at, revoked_at"  # noqa: S105  # no token
@@ -222,11 +222,6 @@ def forget_sessions(db: Db, *, created_before: datetime, seen_before: datetime) 
 
 
 def _session(row: sqlite3.Row) -> BrowserSession:
-    return BrowserSession(
-        id=row["id"],
-        user=User(name=row["user"], role=Role(row["role"]), account=row["account"]),
-        address=row["address"],
-        browser=row["browser"],
-        created_at=parse_timestamp(row["created_at"]),
-        last_seen_at=parse_timestamp(row["last_seen_at"]),
+    return from_row(
+        row, BrowserSession, user=User(name=row["user"], role=Role(row["role"]), account=row["account"])
     )

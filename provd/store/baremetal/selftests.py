@@ -6,8 +6,9 @@ from datetime import datetime
 from provd.domain.errors import NotFound
 from provd.domain.hosts import HostId, Mac, OperationId
 from provd.domain.provisioning.selftest import Proof, Selftest, SelftestRecord
-from provd.store.database import Db, parse_optional_timestamp, timestamp
+from provd.store.database import Db, timestamp
 from provd.store.json_columns import from_json, to_json
+from provd.store.rows import from_row
 
 
 def put(db: Db, operation_id: OperationId, test: Selftest) -> None:
@@ -80,12 +81,9 @@ def set_cleanup_result(db: Db, operation_id: OperationId, *, is_gone: bool, note
 
 
 def _record(row: sqlite3.Row) -> SelftestRecord:
-    return SelftestRecord(
-        operation_id=OperationId(row["operation_id"]),
+    return from_row(
+        row,
+        SelftestRecord,
         test=from_json(row["test"], Selftest),
         proof=from_json(row["proof"], Proof) if row["proof"] else None,
-        keep_until=parse_optional_timestamp(row["keep_until"]),
-        is_gone=bool(row["is_gone"]),
-        note=row["note"],
-        has_ended=bool(row["has_ended"]),
     )

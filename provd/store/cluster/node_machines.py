@@ -10,20 +10,19 @@ from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.recognition import NodeMachine, Recognized, recognize
 from provd.domain.hosts import Host
 from provd.store.baremetal import identities
-from provd.store.database import Db, parse_timestamp, timestamp
+from provd.store.database import Db, timestamp
 from provd.store.json_columns import from_json, to_json
+from provd.store.rows import from_row
 
 
 def everyone(db: Db) -> list[NodeMachine]:
     """Return the machines of all known nodes, including former ones."""
     return [
-        NodeMachine(
-            name=row["name"],
-            cluster=row["cluster"],
+        from_row(
+            row,
+            NodeMachine,
             addresses=tuple(json.loads(row["addresses"])),
             machine=from_json(row["machine"], Identity),
-            read_at=parse_timestamp(row["read_at"]) if row["read_at"] is not None else None,
-            former=bool(row["former"]),
         )
         for row in db.execute("SELECT * FROM member_machines ORDER BY rowid")
     ]

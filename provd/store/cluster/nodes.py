@@ -6,7 +6,8 @@ from datetime import datetime
 
 from attrs import frozen
 
-from provd.store.database import Db, parse_timestamp, timestamp
+from provd.store.database import Db, timestamp
+from provd.store.rows import from_row
 
 
 @frozen(kw_only=True)
@@ -25,14 +26,7 @@ def everyone(db: Db) -> tuple[KnownNode, ...]:
     """Return the known nodes, the most recently seen first."""
     rows = db.execute("SELECT * FROM cluster_members ORDER BY seen_at DESC, name")
     return tuple(
-        KnownNode(
-            name=row["name"],
-            address=row["address"],
-            fingerprint=row["fingerprint"],
-            ssh_host_keys=tuple(json.loads(row["ssh_host_keys"])),
-            seen_at=parse_timestamp(row["seen_at"]),
-        )
-        for row in rows
+        from_row(row, KnownNode, ssh_host_keys=tuple(json.loads(row["ssh_host_keys"]))) for row in rows
     )
 
 

@@ -7,6 +7,7 @@ from provd.domain.hosts import OperationId
 from provd.domain.operations import Safeguards
 from provd.store.database import Db
 from provd.store.json_columns import from_json, set_from_json, set_to_json, to_json
+from provd.store.rows import from_row
 
 
 def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:
@@ -43,12 +44,10 @@ def of(db: Db, operation_id: OperationId) -> Safeguards:
     row = db.execute("SELECT * FROM safeguards WHERE operation_id = ?", (operation_id,)).fetchone()
     if row is None:
         return Safeguards()
-    return Safeguards(
-        ceph=bool(row["ceph"]),
-        saved_settings=bool(row["saved_settings"]),
-        archive_room=row["archive_room"],
+    return from_row(
+        row,
+        Safeguards,
         unarchived=set_from_json(row["unarchived"]),
-        no_guests=bool(row["no_guests"]),
         overridden=tuple(row["overridden"].split()),
         discarded=frozenset(map(int, row["given_up"].split())),
         final_backup_plan=from_json(row["sit_out"], FinalBackupPlan) if row["sit_out"] else None,

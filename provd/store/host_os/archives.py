@@ -13,7 +13,8 @@ from provd.domain.cluster.config_backup import Archive
 from provd.domain.errors import StoreDamaged, StoreError, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.domain.operations import Operation
-from provd.store.database import Db, Store, explain, migrate, parse_timestamp, timestamp
+from provd.store.database import Db, Store, explain, migrate, timestamp
+from provd.store.rows import from_row
 
 SCHEMA = """\
 CREATE TABLE chunks (id BLOB PRIMARY KEY, sealed BLOB NOT NULL) STRICT;
@@ -88,17 +89,7 @@ def remove(db: Db, archive_id: int) -> None:
 def everything(db: Db) -> list[Archive]:
     """Return all archives, newest first."""
     return [
-        Archive(
-            id=row["id"],
-            host_id=row["host_id"],
-            registered_at=parse_timestamp(row["registered_at"]),
-            operation_id=row["operation_id"],
-            started_at=parse_timestamp(row["started_at"]),
-            taken_at=parse_timestamp(row["taken_at"]),
-            tree=row["tree_id"],
-            files=row["files"],
-            size=row["size"],
-        )
+        from_row(row, Archive, tree=row["tree_id"])
         for row in db.execute("SELECT * FROM archives ORDER BY id DESC")
     ]
 

@@ -10,8 +10,9 @@ from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB, ConfigBackup, 
 from provd.domain.errors import ContentDamaged, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.store.background_jobs import records
-from provd.store.database import Db, parse_timestamp, timestamp
+from provd.store.database import Db, timestamp
 from provd.store.json_columns import from_plain_json, to_plain_json
+from provd.store.rows import from_row
 
 KEPT = 5
 """How many backups of a host are kept of each kind: regular, of rebuilds, and without files.
@@ -226,17 +227,12 @@ def _select(db: Db, condition: str, *values: int) -> list[ConfigBackup]:
 
 
 def _backup_from_row(row: sqlite3.Row) -> ConfigBackup:
-    return ConfigBackup(
-        id=row["id"],
-        operation_id=row["operation_id"],
-        taken_at=parse_timestamp(row["taken_at"]),
+    return from_row(
+        row,
+        ConfigBackup,
         facts=from_plain_json(row["facts"], NodeFacts),
         has_archive=bool(row["has_files"]),
-        pinned=bool(row["pinned"]),
-        missing=row["missing"],
         changes=tuple(json.loads(row["changes"])) if row["changes"] is not None else None,
         tree=row["tree_id"],
         lost=tuple(json.loads(row["lost"])),
-        held=bool(row["held"]),
-        damaged=bool(row["damaged"]),
     )

@@ -6,8 +6,9 @@ from datetime import datetime
 from attrs import frozen
 
 from provd.domain.alarms import Alarm
-from provd.store.database import Db, parse_optional_timestamp, parse_timestamp, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.json_columns import from_plain_json, to_plain_json
+from provd.store.rows import from_row
 
 
 @frozen(kw_only=True)
@@ -29,14 +30,7 @@ class DeliveryProgress:
 def progress(db: Db) -> dict[str, DeliveryProgress]:
     """Return the delivery progress of each notification target."""
     return {
-        row["target"]: DeliveryProgress(
-            target=row["target"],
-            last_id=row["last_id"],
-            delivered_at=parse_optional_timestamp(row["delivered_at"]),
-            error=row["error"],
-            topics=frozenset(row["topics"].split()),
-            is_behind=bool(row["is_behind"]),
-        )
+        row["target"]: from_row(row, DeliveryProgress, topics=frozenset(row["topics"].split()))
         for row in db.execute("SELECT * FROM notifications")
     }
 

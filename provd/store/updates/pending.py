@@ -10,6 +10,7 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.updates.packages import Running, UpdateReport, Updates
 from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.json_columns import PLAIN, from_plain_json, to_plain_json
+from provd.store.rows import from_row
 
 INSTALL_STEP = "install_updates"
 
@@ -137,17 +138,11 @@ def progress(db: Db, operation_id: OperationId) -> UpdateProgress:
     row = db.execute("SELECT * FROM updates WHERE operation_id = ?", (operation_id,)).fetchone()
     if row is None:
         return UpdateProgress()
-    return UpdateProgress(
-        is_scheduled=bool(row["is_scheduled"]),
-        may_restart=bool(row["may_restart"]),
-        shut_down_guests=bool(row["shut_down_guests"]),
-        unpin_kernel=bool(row["unpin_kernel"]),
-        logged_lines=row["logged_lines"],
+    return from_row(
+        row,
+        UpdateProgress,
         before_apt=_running(row["before_apt"]),
         before_restart=_running(row["before_restart"]),
-        next_kernel=row["next_kernel"],
-        old_kernel=row["old_kernel"],
-        reset_helps=bool(row["reset_helps"]),
     )
 
 

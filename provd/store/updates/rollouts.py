@@ -14,8 +14,9 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.updates.rollout import ROLLOUT_KINDS, Pause, Rollout, RolloutNode, Window
 from provd.store import hosts, operations, steps, unfinished_steps
 from provd.store.cluster import baselines
-from provd.store.database import Db, parse_optional_timestamp, parse_timestamp, timestamp
+from provd.store.database import Db, timestamp
 from provd.store.json_columns import set_from_json, set_to_json
+from provd.store.rows import from_row
 from provd.store.updates import pending
 
 
@@ -89,20 +90,11 @@ def latest(db: Db) -> Rollout | None:
     row = db.execute("SELECT * FROM renewals ORDER BY id DESC LIMIT 1").fetchone()
     if row is None:
         return None
-    return Rollout(
-        kind=Kind(row["kind"]),
-        started_by=row["started_by"],
-        started_at=parse_timestamp(row["started_at"]),
-        ended_at=parse_optional_timestamp(row["ended_at"]),
-        restart_guests=bool(row["restart_guests"]),
-        restart_hosts=bool(row["restart_hosts"]),
-        shut_down_guests=bool(row["shut_down_guests"]),
+    return from_row(
+        row,
+        Rollout,
         window=Window.parse(row["window"]) if row["window"] else None,
-        closes_at=parse_optional_timestamp(row["closes_at"]),
-        restore=Restore(row["restore"]),
-        keep_root_password=bool(row["keep_root_password"]),
         accept_untested=tuple(map(Untested, row["accept_untested"].split())),
-        paused=row["paused"],
         accepted_troubles=set_from_json(row["accepted_troubles"]) or frozenset(),
         nodes=tuple(_rollout_nodes(db, row["id"], Kind(row["kind"]))),
     )

@@ -11,8 +11,6 @@ from provd.domain.updates.schedule import (
     RunResult,
     Schedule,
     ScheduledRun,
-    Week,
-    Weekday,
     suspension_reason,
 )
 from provd.store import operations
@@ -24,15 +22,7 @@ def get(db: Db) -> Schedule | None:
     row = db.execute("SELECT * FROM update_schedule").fetchone()
     if row is None:
         return None
-    return Schedule(
-        weekday=Weekday(row["weekday"]),
-        week=Week(row["week"]),
-        window=Window.parse(row["window"]),
-        timezone=row["timezone"],
-        restart_guests=bool(row["restart_guests"]),
-        shut_down_guests=bool(row["shut_down_guests"]),
-        restart_hosts=bool(row["restart_hosts"]),
-    )
+    return from_row(row, Schedule, window=Window.parse(row["window"]))
 
 
 def put(db: Db, schedule: Schedule, *, skipped: str = "") -> None:
