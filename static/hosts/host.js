@@ -6,7 +6,7 @@ import { attempt, say } from "../common/attempt.js";
 import { wireForm } from "../common/forms.js";
 import "../common/reveal.js";
 import { follow } from "../events/live.js";
-import { wireLeftovers } from "../operations/leftovers.js";
+import { wireLeftovers } from "../operations/unfinished-steps.js";
 import { wireGuestTasks } from "./guest-tasks.js";
 import { wireOutage } from "./outage.js";
 import { wireRebuild } from "./rebuild.js";

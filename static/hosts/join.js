@@ -4,7 +4,7 @@ import { Problem, fragment, post } from "../common/api.js";
 import { wireForm } from "../common/forms.js";
 import { merge } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
-import { onto, showLoginProblem, wireOnto } from "./onto.js";
+import { onto, showLoginProblem, wireOnto } from "./manual-install.js";
 
 const PATH = "/api/fresh-system/join";
 let checks = 0;

@@ -5,7 +5,7 @@ import { attempt, say } from "../common/attempt.js";
 import { showPasswordProblem, wireForm } from "../common/forms.js";
 import { merge, parse, refresh } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
-import { forgetOnto, loadSheet, onto, showLoginProblem, wireOnto } from "./onto.js";
+import { forgetOnto, loadSheet, onto, showLoginProblem, wireOnto } from "./manual-install.js";
 
 const byStick = () => byId("replace-stick").checked;
 // provd decides for each request whether the confirmation of this rescue still counts.

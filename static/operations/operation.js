@@ -4,7 +4,7 @@ import { post } from "../common/api.js";
 import { selected, wireForm } from "../common/forms.js";
 import { wireGuestTasks } from "../hosts/guest-tasks.js";
 import { wireKeptMachines } from "../images/selftest.js";
-import { wireLeftovers } from "./leftovers.js";
+import { wireLeftovers } from "./unfinished-steps.js";
 import { announcement } from "./lines.js";
 import { follow } from "../events/live.js";
 import { Log } from "./log.js";

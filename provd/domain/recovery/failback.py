@@ -78,7 +78,7 @@ class RescuedGuest:
     """The node on which its return has begun."""
     pending_undo: Annotated[PendingUndo, override(rename="owed")] = PendingUndo()
     is_swap: bool = False
-    """It has returned before. This record only holds `owed` while it gets an old volume."""
+    """It has returned before. This record only holds `pending_undo` while it gets an old volume."""
 
     @property
     def label(self) -> str:

@@ -50,7 +50,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             preparation=PREPARATION,
             prepares=prepares,
             waits=not (discovered or prepares or certain_cause),
-            heard=discovered,
+            discovered=discovered,
             ignored=[sighting_view(sighting) for sighting in seen if sighting.ignored],
             checks=checks,
             faults=faults,

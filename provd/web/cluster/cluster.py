@@ -56,7 +56,7 @@ class PlannedView(TypedDict):
 
 
 class RebuildableView(TypedDict):
-    """A member that a renewal can rebuild."""
+    """A node that a rollout can rebuild."""
 
     id: HostId
     hostname: str
@@ -130,7 +130,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             created=cluster_label(created.name)
             if (created := parts.proxmox.access.created) and created.exists
             else "",
-            renewal=rollout_view(parts),
+            rollout=rollout_view(parts),
             steps=parts.store.read_cached(current_steps),
             renewable=rebuildable_node_views(parts),
             checked=(),

@@ -83,7 +83,9 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def infrastructure_guests_context(parts: Parts) -> Mapping[str, object]:
-    """Return the variables for `cluster/servers.html`: infrastructure guests, all guests and roles."""
+    """Return the variables for `cluster/infrastructure-guests.html`: infrastructure guests, all guests and
+    roles.
+    """
     guests = parts.store.read_cached(known_guests.everyone)
     return {
         "servers": infrastructure_guests_view(parts),

@@ -126,7 +126,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             else "",
             clustered=parts.proxmox.access.exists,
             can_apply_profile=parts.proxmox.access.can_log_in(host),
-            trail=boot_progress_view(
+            boot_progress=boot_progress_view(
                 host,
                 parts.baremetal.boot_tracker,
                 parts.baremetal.boot.recorder,

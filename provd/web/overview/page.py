@@ -183,7 +183,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         return page.knowing({"/updates": overview.updatable}).render(
             tiles=tiles(parts, [everyone[cast("HostId", host["id"])] for host in shown], nodes, queued),
             overview=overview,
-            renewal=rollout,
+            rollout=rollout,
             last_page=-(-len(matching) // ON_A_PAGE),
             paused=[
                 paused_view(

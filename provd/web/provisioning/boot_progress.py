@@ -202,7 +202,7 @@ def attempt_step_views(
 def _with_repetitions(logged: BootStep, seen: BootStep | None) -> BootStep:
     """Return the logged boot step, with the times and count of the observed one if both are of the same boot.
 
-    The log omits quick repetitions, which the trail counts.
+    The log omits quick repetitions, which the boot progress counts.
     """
     if seen is None or seen.first - logged.last > SAME_STEP or logged.first - seen.last > SAME_STEP:
         return logged

@@ -86,7 +86,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         """Show what to enter in the installer for this node, and which disks to leave alone."""
         host = parts.app_state.host(host_id)
         sheet = installer_sheet(await collect.for_host(parts.host_os.system_reader, survey(), host, snapshot))
-        return fragment("hosts/onto/sheet.html", sheet=sheet) if wants_fragment() else sheet
+        return fragment("hosts/manual-install/sheet.html", sheet=sheet) if wants_fragment() else sheet
 
     @routes.get("/api/fresh-system/installer-sheet")
     @endpoint
@@ -120,12 +120,12 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             return view
         types = list(parts.server_types.current)
         return fragment(
-            "hosts/onto/join-form.html", it=view, accepted=body.accept_untested, server_types=types
+            "hosts/manual-install/join-form.html", it=view, accepted=body.accept_untested, server_types=types
         )
 
     @routes.get("/hosts/join")
     async def show_page() -> Response:
-        page = pages.open("hosts/onto/join.html")
+        page = pages.open("hosts/manual-install/join.html")
         return page.draw(sheet=await new_sheet(), server_types=list(parts.server_types.current))
 
     return routes

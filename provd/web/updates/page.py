@@ -47,7 +47,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             switches={host.hostname: host.id for host in switchable_hosts(parts, hosts, pending.unchecked)},
             guests={host_id: guest_words(plan) for host_id, plan in plans.items()},
             is_planning=len(plans) < len(wanted),
-            renewal=rollout if is_rolling_out else None,
+            rollout=rollout if is_rolling_out else None,
             steps=steps,
             history=history_page(parts.store, request.args),
             schedule=schedule_status(parts),

@@ -36,7 +36,7 @@ NO_MIRROR = "Failed to fetch http://download.proxmox.com/debian/pve/dists/trixie
 
 @pytest.fixture
 async def told(clock, parts):
-    """Lets the present state last, and returns what is notified. No duty runs, so none is owed."""
+    """Lets the present state last, and returns what is notified. No job runs, so none is due."""
     parts.app_state.background_jobs.scheduled_jobs = {}
     await parts.admin.self_backup.copies.decline("anna")
 

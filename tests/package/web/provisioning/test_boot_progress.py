@@ -270,12 +270,12 @@ async def test_the_page_fragment_is_escaped(store: Store) -> None:
     """It has the same data as the API."""
     world = World(store)
     host = await world.host(Fact.REBUILD_STARTED)
-    template = rendering.environment().get_template("hosts/boot-trail.html")
+    template = rendering.environment().get_template("hosts/boot-progress.html")
     stamp = f"{now().isoformat(timespec='milliseconds')}"
 
     def draw() -> str:
         view = world.view(host)
-        return template.render(trail=view, now=stamp)
+        return template.render(boot_progress=view, now=stamp)
 
     empty = draw()
     assert empty.count("data-hop=") == 10
