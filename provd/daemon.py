@@ -25,8 +25,8 @@ from provd.config.provisioning import Config, read_credential
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import InUse, Refused
-from provd.host_os.config_backup import spool
-from provd.host_os.config_backup.cleanup import SavedFilesCleanup, confirmed_time
+from provd.host_os.config_backup.storage import spool
+from provd.host_os.config_backup.storage.cleanup import SavedFilesCleanup, confirmed_time
 from provd.monitoring.health import self_checks
 from provd.monitoring.health.watch import WATCH
 from provd.monitoring.notifications import certificates, pending_updates
@@ -47,8 +47,9 @@ from provd.store.host_os import config_backup
 from provd.store.reserve import fill_reserve
 from provd.store.retry import until_available
 from provd.store.run_marker import RunMarker, StateDoubt, runtime_dir
-from provd.system import certificate, local_socket, systemd
-from provd.system.http_client import open_client
+from provd.system import systemd
+from provd.system.http import certificate, local_socket
+from provd.system.http.http_client import open_client
 from provd.system.runtime import REAL, Runtime
 from provd.web import extension
 from provd.web.admin.running import reload_blocker

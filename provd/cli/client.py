@@ -19,12 +19,12 @@ from provd.cli import views
 from provd.cli.errors import Blocked, Failed, NoSuchResource, NotAccepted, Unanswered, Unreachable, WrongUse
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import capitalized
+from provd.system.http.local_socket import SERVICE, socket_path
 from provd.system.installation import in_daemons_container, start_command
-from provd.system.local_socket import SERVICE, socket_path
 from provd.system.small_files import LARGEST_CERTIFICATES, read_file
 
 if TYPE_CHECKING:
-    from provd.system.command_http import Response, SyncHttpClient
+    from provd.system.http.command_http import Response, SyncHttpClient
 
 Json = dict[str, Any]
 """The body of a request, or a file. Responses have the types in `views`."""
@@ -150,7 +150,7 @@ class Client:
 
         Raises `Unreachable`, with advice, if the local daemon is not running.
         """
-        from provd.system.command_http import SyncHttpClient
+        from provd.system.http.command_http import SyncHttpClient
 
         if self.login is not None:
             token = self.login["token"]
@@ -223,7 +223,7 @@ class Client:
 
         Error statuses and connection failures raise command errors.
         """
-        from provd.system.command_http import TransportError
+        from provd.system.http.command_http import TransportError
 
         try:
             with self._http.request(method, target, **details) as response:

@@ -13,7 +13,7 @@ from provd.domain.errors import HostKeyMismatch, SshFailed
 from provd.domain.health import QDevice, Vote
 from provd.domain.text.wording import listed
 from provd.domain.updates.support import ended_support
-from provd.system.ssh import AuthRefused
+from provd.system.ssh.ssh_client import AuthRefused
 
 EXPIRES_SOON = timedelta(days=28)
 """How long before its expiry a certificate gets a warning.

@@ -20,7 +20,7 @@ from provd.domain.errors import ClusterFailed, Invalid, SshFailed
 from provd.domain.health import lost_votes
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.connection import ClusterConnection
-from provd.proxmox.read.qdevice import with_stopped_qdevice
+from provd.proxmox.read.cluster.qdevice import with_stopped_qdevice
 from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.store.background_jobs.deferrals import cluster_deferral
 from provd.store.background_jobs.registry import ScheduledJob
@@ -32,7 +32,7 @@ from provd.store.host_changes import AppState
 from provd.store.monitoring import node_readings
 from provd.store.retry import retry_delay
 from provd.system.keys import KeyPair
-from provd.system.ssh import connect
+from provd.system.ssh.ssh_client import connect
 
 # Seconds until the first check, and between checks. After an incomplete one, the next one is sooner.
 SOON = 3.0

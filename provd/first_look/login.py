@@ -19,7 +19,7 @@ from provd.domain.errors import SshFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 LOGIN_SECONDS = 120.0
 """The time limit for the login, in which the owner may have to type a password."""

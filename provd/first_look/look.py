@@ -22,7 +22,7 @@ from provd.domain.text.wording import counted, listed
 from provd.first_look.advice import without_daemon_advice
 from provd.first_look.login import open_login
 from provd.first_look.nodes import Nodes
-from provd.host_os.config_backup.layout import read_layout
+from provd.host_os.config_backup.read.layout import read_layout
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.parts import Parts
 from provd.proxmox.read.own_guest import OwnGuest

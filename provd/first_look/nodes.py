@@ -17,13 +17,15 @@ from provd.first_look.login import AgentSession
 from provd.proxmox.api.client import ClusterStatus, parse_status
 from provd.proxmox.api.responses import parse_rows, unexpected
 from provd.proxmox.read.cache import SharedAnswers
-from provd.proxmox.read.migrations import NO_SUCH_PATH
-from provd.system import clock, http_client, ssh
-from provd.system.http_client import AsyncBaseTransport, Request, Response
+from provd.proxmox.read.placement.migrations import NO_SUCH_PATH
+from provd.system import clock
+from provd.system.http import http_client
+from provd.system.http.http_client import AsyncBaseTransport, Request, Response
 from provd.system.keys import KeyPair
 from provd.system.runtime import REAL, Runtime
-from provd.system.ssh import Completed, OutputStream, Session
-from provd.system.ssh_session import HostKey
+from provd.system.ssh import ssh_client
+from provd.system.ssh.ssh_client import Completed, OutputStream, Session
+from provd.system.ssh.ssh_session import HostKey
 
 ANSWER_SECONDS = 30.0
 """The time limit for an API path, as pveproxy has it."""
@@ -98,7 +100,7 @@ class Nodes:
         storages = quote(" ".join(self.active_storages[node]))
         command = f"export PROVD_ACTIVE_STORAGES={storages}; {command}"
         done = await self.login.run(node, self._address_of(node), command)
-        if len(done.stdout) + len(done.stderr) > ssh.OUTPUT_LIMIT:
+        if len(done.stdout) + len(done.stderr) > ssh_client.OUTPUT_LIMIT:
             raise SshFailed(f"a command on {node} has printed too much")
         return done
 

@@ -3,10 +3,10 @@
 from attrs import frozen
 
 from provd.host_os.config_backup.archives import Archives
+from provd.host_os.config_backup.browse.reading import SavedFiles
 from provd.host_os.config_backup.daily import DailyConfigBackups
-from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.config_backup.reading import SavedFiles
-from provd.host_os.config_backup.stored_files import ConfigBackupFiles
+from provd.host_os.config_backup.read.read_node import SystemReader
+from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.host_os.profile.apply import HostProfiles
 from provd.operations.parts import Engine
 from provd.proxmox.parts import ProxmoxParts

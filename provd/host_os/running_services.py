@@ -8,9 +8,9 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.updates.packages import Running, StopTask
 from provd.host_os.apt.commands import HEAD
 from provd.host_os.apt.replies import named_facts
-from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.read.node.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 _SCRIPT = files(__package__).joinpath("running_services.sh").read_text()
 

@@ -11,7 +11,7 @@ from typing import Protocol
 from provd.domain.errors import ProfileFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 
 class Run(Protocol):

@@ -23,7 +23,7 @@ from provd.store import operations, steps, unfinished_steps
 from provd.store.database import Store
 from provd.store.host_changes import AppState
 from provd.system.polling import Pauses
-from provd.system.ssh import AuthRefused, Completed
+from provd.system.ssh.ssh_client import AuthRefused, Completed
 
 ASK_SECONDS = 90.0
 """The default time limit of a command in `Context.ask`."""

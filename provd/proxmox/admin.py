@@ -38,12 +38,9 @@ from provd.proxmox.commands import join as join_commands
 from provd.proxmox.commands import leave as leave_commands
 from provd.proxmox.commands.ha_rules import forget_node
 from provd.proxmox.connection import ClusterConnection, Reached
-from provd.proxmox.read.affinity import read_affinities, read_guests_to_move_back
 from provd.proxmox.read.cache import SharedAnswers
-from provd.proxmox.read.fencing import Fencing, read_fencing
-from provd.proxmox.read.machine import Machine, describe_command, parse_machine
-from provd.proxmox.read.migrations import read_migrations
-from provd.proxmox.read.survey import (
+from provd.proxmox.read.cluster.fencing import Fencing, read_fencing
+from provd.proxmox.read.cluster.survey import (
     read_cluster,
     read_guests,
     read_ha_maintenance,
@@ -53,12 +50,15 @@ from provd.proxmox.read.survey import (
     read_replication,
     read_storages,
 )
-from provd.proxmox.read.versions import read_versions
+from provd.proxmox.read.node.machine import Machine, describe_command, parse_machine
+from provd.proxmox.read.node.versions import read_versions
+from provd.proxmox.read.placement.affinity import read_affinities, read_guests_to_move_back
+from provd.proxmox.read.placement.migrations import read_migrations
 from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.proxmox.ssh.shell import shell
 from provd.store.cluster.nodes import KnownNode
 from provd.system.keys import KeyPair
-from provd.system.ssh import Completed, Session, connect, learn_host_key
+from provd.system.ssh.ssh_client import Completed, Session, connect, learn_host_key
 
 LOGIN_SECONDS = 10.0
 """Time limit for the SSH login on one node, before the next one is tried."""

@@ -35,8 +35,8 @@ from provd.proxmox.certificate_changes import CertificateChanges
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.proxmox.known_nodes import ApiEndpoint, KnownNodes
 from provd.proxmox.read.cache import is_dry_run, once_per_dry_run
+from provd.proxmox.read.cluster.survey import survey
 from provd.proxmox.read.own_guest import OwnGuest
-from provd.proxmox.read.survey import survey
 from provd.proxmox.ssh.kept_login import KeptLogins
 from provd.store.cluster import paused_replication
 from provd.store.cluster.nodes import KnownNode

@@ -12,7 +12,7 @@ from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.files import ClusterCredentials
 from provd.proxmox.credentials.own_token import OwnToken
 from provd.proxmox.credentials.passwords import ClusterPasswords
-from provd.proxmox.read.node_machines import NodeMachines
+from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.proxmox.ssh.temporary_key import TemporaryKeys
 from provd.store.parts import CoreParts

@@ -11,7 +11,7 @@ import sys
 import time
 
 from provd.domain.cluster.cluster import Guest
-from provd.proxmox.read.migrations import Answers, migrations_command, parse_migrations
+from provd.proxmox.read.placement.migrations import Answers, migrations_command, parse_migrations
 
 
 def run(script):

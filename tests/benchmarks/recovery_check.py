@@ -30,7 +30,7 @@ GUESTS_PER_NODE = 10
 def instrument(log, **_):
     """Runs in the process of the daemon. `log` gets the number of opened backups for each SSH command."""
     from provd.recovery.forecast import service
-    from provd.system.paramiko_session import ParamikoSession
+    from provd.system.ssh.paramiko_session import ParamikoSession
 
     async def run(session, command, *arguments, real=ParamikoSession.run, **more):
         with log.open("a") as file:

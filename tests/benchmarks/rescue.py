@@ -20,7 +20,7 @@ from scenarios.recovery.dead_nodes import container, died_with, rescue, share
 
 def instrument(log, **_):
     """Runs in the process of the daemon. `log` gets its processor time at each SSH command."""
-    from provd.system.paramiko_session import ParamikoSession
+    from provd.system.ssh.paramiko_session import ParamikoSession
 
     async def run(*arguments, real=ParamikoSession.run, **more):
         with log.open("a") as file:

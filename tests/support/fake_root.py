@@ -6,7 +6,7 @@ from pathlib import Path
 import trio
 from attrs import define
 
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.timeouts import TIMEOUT
 
 

@@ -5,9 +5,9 @@ from functools import partial
 import trio
 
 from provd.domain.cluster.config_backup import NodeFacts
-from provd.host_os.config_backup import trees
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry, in_order
+from provd.host_os.config_backup.storage import trees
+from provd.host_os.config_backup.storage.tar import Entry, in_order
 from provd.store import operations
 from provd.store.database import now
 from provd.store.host_os import archives, config_backup

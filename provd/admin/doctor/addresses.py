@@ -16,7 +16,7 @@ from provd.config.provisioning import ProxmoxSection
 from provd.domain.checks import Check, Result, blocked, ok, unknown, warning
 from provd.domain.hosts import CLOCK_WRONG
 from provd.domain.text.wording import duration
-from provd.system.http_client import HTTPError, InvalidURL, describe_failure, find_mismatch, open_client
+from provd.system.http.http_client import HTTPError, InvalidURL, describe_failure, find_mismatch, open_client
 
 HEALTH = "/healthz"
 

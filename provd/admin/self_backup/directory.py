@@ -15,7 +15,7 @@ from provd.admin.self_backup.contents import require_free_space
 from provd.admin.self_backup.file_format import is_backup_name, owner_of
 from provd.domain.disks.file_systems import is_on_network, mount_of
 from provd.domain.errors import StoreError
-from provd.proxmox.read.services import server_of
+from provd.proxmox.read.node.services import server_of
 from provd.system.files import sync_path
 from provd.system.installation import in_docker
 from provd.system.threads import lane

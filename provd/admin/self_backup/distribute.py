@@ -12,7 +12,7 @@ from attrs import frozen
 from provd.admin.self_backup import nodes
 from provd.admin.self_backup.file_format import HEAD, copy_of
 from provd.admin.self_backup.history import BackupHistory
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 HOLDERS = 3
 """The number of nodes that get the whole backup."""

@@ -17,7 +17,7 @@ from provd.proxmox.credentials.api_token import ApiToken
 from provd.store.cluster import departures
 from provd.store.cluster.nodes import KnownNode
 from provd.store.host_changes import AppState
-from provd.system.http_client import open_client
+from provd.system.http.http_client import open_client
 from provd.system.keys import KeyPair
 
 SECONDS = 10.0

@@ -17,11 +17,11 @@ import trio
 from provd.admin.self_backup.file_format import HEAD, HEAD_BYTES, is_backup_name
 from provd.domain.errors import ClusterFailed, OutsideFailed, SshFailed
 from provd.domain.text.wording import size
-from provd.host_os.config_backup.unpackaged_files import COPIES
+from provd.host_os.config_backup.read.unpackaged_files import COPIES
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.root_shell import run_as_root
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 T = TypeVar("T")
 OpenNode = Callable[[str], AbstractAsyncContextManager[Session]]

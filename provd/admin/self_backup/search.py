@@ -26,7 +26,7 @@ from provd.store.admin import self_backup
 from provd.store.host_changes import Change
 from provd.system.keys import KeyPair
 from provd.system.ports import listening
-from provd.system.ssh import Session, connect, learn_host_key
+from provd.system.ssh.ssh_client import Session, connect, learn_host_key
 
 PORT_SECONDS = 5.0
 

@@ -34,7 +34,7 @@ from provd.domain.errors import ClusterFailed, Conflict, Invalid, StoreError
 from provd.domain.health import Contact
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
-from provd.proxmox.read.survey import read_guests
+from provd.proxmox.read.cluster.survey import read_guests
 from provd.store.admin import self_backup
 from provd.store.admin.self_backup import BackupState, DestinationKind, Place
 from provd.store.background_jobs.registry import ScheduledJob
@@ -42,7 +42,7 @@ from provd.store.database import now
 from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import node_readings
 from provd.system.own_machine import is_own
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 NEARLY_DAILY = COPIES.every - timedelta(hours=1)
 """The age at which an attempt makes a new backup. Before, it only serves places that missed the last one."""

@@ -26,7 +26,7 @@ from provd.baremetal.images.installer_files import LARGEST_ISO
 from provd.config.fields import web_url
 from provd.domain.errors import BadImage, DownloadFailed, Invalid
 from provd.domain.text.untrusted_json import one_line
-from provd.system.http_client import (
+from provd.system.http.http_client import (
     URL,
     AsyncClient,
     HTTPError,

@@ -14,7 +14,7 @@ from provd.baremetal.images.installer_mode import version_of
 from provd.domain.baremetal.processors import Processor
 from provd.domain.errors import DownloadFailed, Invalid, NotFound
 from provd.domain.provisioning.products import UNSUPPORTED, Product, installer_release
-from provd.system.http_client import HTTPError, describe_failure, open_client
+from provd.system.http.http_client import HTTPError, describe_failure, open_client
 
 PROXMOX = "https://enterprise.proxmox.com/iso"
 """The default mirror, which needs no subscription. download.proxmox.com has the same files, but no valid

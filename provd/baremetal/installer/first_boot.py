@@ -20,7 +20,7 @@ from provd.proxmox.context import OperationContext
 from provd.proxmox.ssh.host import HostSsh
 from provd.proxmox.ssh.shell import shell
 from provd.system.polling import Pauses
-from provd.system.ssh import AuthRefused
+from provd.system.ssh.ssh_client import AuthRefused
 
 RESTART_SECONDS = 2.0
 """Seconds until the host is checked again after the reboot command, because it still answers for a moment."""

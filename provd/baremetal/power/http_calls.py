@@ -7,7 +7,7 @@ from provd.baremetal.power.steps import StepDriver
 from provd.domain.baremetal.power import HttpCalls, PowerFailed, PowerState
 from provd.domain.text.secrets import Secret
 from provd.store.database import Store
-from provd.system.http_client import Response
+from provd.system.http.http_client import Response
 
 
 @frozen(kw_only=True)

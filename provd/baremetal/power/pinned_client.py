@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 from provd.domain.baremetal.power import PowerFailed
 from provd.store.baremetal import power
 from provd.store.database import Store, now
-from provd.system.http_client import (
+from provd.system.http.http_client import (
     AsyncClient,
     DigestAuth,
     HTTPError,

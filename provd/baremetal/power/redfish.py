@@ -24,7 +24,7 @@ from provd.domain.text.input_parser import InputErrors, new_parser, parse
 from provd.domain.text.secrets import Secret, without
 from provd.domain.text.untrusted_json import one_line, parse_json
 from provd.store.database import Store
-from provd.system.http_client import URL, AsyncClient, Response
+from provd.system.http.http_client import URL, AsyncClient, Response
 
 T = TypeVar("T")
 

@@ -11,7 +11,7 @@ from provd.domain.cluster.config_backup import CephServices
 from provd.domain.errors import ClusterFailed, Incomplete, ProfileFailed
 from provd.host_os.ceph import osds as ceph
 from provd.host_os.ceph.health import until_healthy
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.profile.apply import HostProfiles, run_profile_steps
 from provd.host_os.profile.steps import ceph_step
 from provd.operations.context import Context

@@ -35,7 +35,7 @@ from provd.store.baremetal import selftests
 from provd.store.cluster import nodes
 from provd.store.cluster.nodes import KnownNode
 from provd.store.host_changes import AppState, Change
-from provd.system.http_client import open_client
+from provd.system.http.http_client import open_client
 from provd.system.keys import KeyPair
 
 UNDO_SECONDS = 45.0

@@ -25,7 +25,7 @@ from provd.proxmox.credentials.api_token import ApiToken
 from provd.proxmox.credentials.own_token import create_token
 from provd.proxmox.ssh.key_removal import remove_key_command
 from provd.system.keys import KeyPair
-from provd.system.ssh import connect
+from provd.system.ssh.ssh_client import connect
 
 LOGIN_SECONDS = 20.0
 TOKEN_SECONDS = 90.0

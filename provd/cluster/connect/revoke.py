@@ -13,9 +13,9 @@ from provd.proxmox.credentials.api_token import ApiToken
 from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.proxmox.ssh.key_removal import remove_key_command
 from provd.store.cluster.nodes import KnownNode
-from provd.system.http_client import open_client
+from provd.system.http.http_client import open_client
 from provd.system.keys import KeyPair
-from provd.system.ssh import AuthRefused, Session, connect
+from provd.system.ssh.ssh_client import AuthRefused, Session, connect
 
 
 def user_remains(user: str) -> str:

@@ -10,7 +10,7 @@ from provd.domain.hosts import IPAddress
 from provd.proxmox.api.client import ApiClient, ClusterStatus
 from provd.proxmox.ssh.shell import shell
 from provd.system.polling import Pauses
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 CREATE_SECONDS = 300.0
 VERIFY_SECONDS = 60.0

@@ -22,7 +22,7 @@ from provd.proxmox.ssh.host import HostSsh
 from provd.store import hosts
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 POLL_SECONDS = 1.0
 

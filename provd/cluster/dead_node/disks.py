@@ -15,7 +15,7 @@ from provd.domain.disks.recognition import find_again, stable_name
 from provd.domain.guests.condition import Place
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.hosts import Host
-from provd.host_os.config_backup.diff_versions import machine_of
+from provd.host_os.config_backup.browse.diff_versions import machine_of
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore.mounts import Devices, mounted, unescape
 from provd.proxmox.read.guests import StorageDefinition

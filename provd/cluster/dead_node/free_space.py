@@ -8,8 +8,8 @@ from provd.cluster.dead_node.query import GuestQuery
 from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate, usable
 from provd.domain.guests.condition import GuestCondition, MissingRoom, split_volumes
 from provd.proxmox.read.guests import StoredGuest
+from provd.proxmox.read.placement.resources import read_free_space
 from provd.proxmox.read.probe import Probe, each
-from provd.proxmox.read.resources import read_free_space
 
 
 async def with_free_space(

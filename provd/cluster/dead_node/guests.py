@@ -29,9 +29,9 @@ from provd.domain.guests.recovery_options import GuestRecovery, recovery_of
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.restore.mounts import unescape
 from provd.proxmox.read import guests as guest_reader
-from provd.proxmox.read import services
 from provd.proxmox.read.guest_config import Volume, is_runtime_path, is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
+from provd.proxmox.read.node import services
 from provd.proxmox.read.probe import ClusterObservation, Probe, RunOn, each
 
 Located = tuple[Place, str]

@@ -18,8 +18,8 @@ from provd.domain.guests.infrastructure_guests import (
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore.services import of_settings
 from provd.proxmox.read import guests as guest_reader
-from provd.proxmox.read import services as uses
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
+from provd.proxmox.read.node import services as uses
 from provd.proxmox.read.probe import ClusterObservation, Probe, each
 
 

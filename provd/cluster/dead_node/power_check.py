@@ -14,7 +14,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.provisioning.manual_install import ManualInstall
 from provd.proxmox.api.client import check_certificate
-from provd.proxmox.read.node_machines import PROBE_SECONDS, NodeMachines
+from provd.proxmox.read.node.node_machines import PROBE_SECONDS, NodeMachines
 from provd.store.cluster import node_machines, way_back
 from provd.system.ports import listening
 

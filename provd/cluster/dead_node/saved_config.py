@@ -8,7 +8,7 @@ from provd.domain.cluster.cluster import Node
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import Invalid, ProfileFailed, StoreError, StoreUnavailable
 from provd.domain.hosts import Host
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.store.database import Db
 from provd.store.host_os import config_backup

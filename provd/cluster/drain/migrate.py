@@ -26,7 +26,7 @@ from provd.proxmox.context import OperationContext
 from provd.store import hosts, unfinished_steps
 from provd.store.database import Db
 from provd.system.polling import Pauses
-from provd.system.ssh import AuthRefused
+from provd.system.ssh.ssh_client import AuthRefused
 
 POLL_SECONDS = 1.0
 

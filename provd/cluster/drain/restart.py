@@ -13,7 +13,7 @@ from provd.host_os.apt.commands import HEAD, restart_command
 from provd.host_os.apt.replies import named_facts
 from provd.host_os.scripts import Run
 from provd.operations.context import Context
-from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.read.node.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
 
 _SCRIPT = f'{HEAD}{FUNCTIONS}{files(__package__).joinpath("restart.sh").read_text()}main "$@"\n'

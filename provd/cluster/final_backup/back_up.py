@@ -22,8 +22,8 @@ from provd.domain.text.wording import listed
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step, Undo
 from provd.proxmox.read import guests as guest_reader
-from provd.proxmox.read import resources
 from provd.proxmox.read.guests import Run, StoredGuest
+from provd.proxmox.read.placement import resources
 from provd.store import operations
 from provd.store.guests import final_backup
 

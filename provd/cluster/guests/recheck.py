@@ -18,12 +18,12 @@ from provd.domain.failures import NoAnswer
 from provd.domain.guests.guest_orders import GuestOrder
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.text.wording import duration
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.operations.context import Context
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guests import Run, StoredGuest
 from provd.proxmox.read.probe import AT_ONCE, ClusterObservation, Probe, run_on
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 COMMAND_SECONDS = 600.0
 

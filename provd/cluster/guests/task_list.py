@@ -13,7 +13,7 @@ from provd.domain.errors import ClusterFailed, Conflict, NotFound
 from provd.domain.guests.guest_orders import GuestTask, finding_of, is_open
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.hosts import Host, HostId
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.proxmox.read.probe import ClusterObservation, run_on
 from provd.store import hosts, operations
 from provd.store.database import Db

@@ -15,7 +15,7 @@ from provd.store.database import Db
 from provd.store.guests import final_backup
 from provd.store.recovery import replace
 from provd.system.polling import Pauses
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 START_NETWORK = "start_network_servers"
 START_SERVERS = "start_servers"

@@ -8,7 +8,7 @@ from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.guests.infrastructure_guests import GuestRole, InfrastructureRole
 from provd.domain.text.wording import duration
 from provd.proxmox.read.guests import Run, output_of, read_volumes
-from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.read.node.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
 from provd.system.polling import Pauses
 

@@ -18,7 +18,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import output_of
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 # The result is one line, because the web shell returns only the last one.
 _RESOLVE = """\

@@ -41,7 +41,7 @@ from provd.proxmox.ssh.host import HostSsh
 from provd.store import activity
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
-from provd.system.ssh import AuthRefused, Session
+from provd.system.ssh.ssh_client import AuthRefused, Session
 
 POLL_SECONDS = 1.0
 

@@ -28,13 +28,13 @@ from provd.host_os.restore.operation_plan import restore_plan
 from provd.host_os.scripts import HELPERS
 from provd.operations.context import Context
 from provd.operations.step import Step
-from provd.proxmox.read.versions import InstalledVersions, installed_command, parse_installed
+from provd.proxmox.read.node.versions import InstalledVersions, installed_command, parse_installed
 from provd.proxmox.ssh.shell import shell
 from provd.store import steps, unfinished_steps
 from provd.store.database import Db, now
 from provd.store.updates import version_lags as stored_lags
 from provd.store.updates.pending import failed_kernels
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 INSTALL_SECONDS = 3600.0
 KEY_NEEDED = timedelta(hours=2)

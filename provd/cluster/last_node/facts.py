@@ -22,7 +22,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration, listed
 from provd.host_os.config_backup.etc_pve.prepare import CLUSTER_ID, HA, REPLICATION, STORAGE, ClusterFiles
 from provd.host_os.config_backup.etc_pve.save import cluster_part
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.proxmox.read.guest_config import Volume, is_runtime_path, is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.store import hosts

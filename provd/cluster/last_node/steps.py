@@ -27,11 +27,11 @@ from provd.domain.recovery.last_node import Revival
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.host_os.config_backup import etc_pve, transfer
-from provd.host_os.config_backup.diff_versions import ROOT_KEY
+from provd.host_os.config_backup.browse.diff_versions import ROOT_KEY
 from provd.host_os.config_backup.etc_pve.prepare import CLUSTER_ID, ClusterFiles
 from provd.host_os.config_backup.etc_pve.save import PVE
-from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.read.read_node import SystemReader
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.proxmox.api.client import check_certificate
@@ -45,7 +45,7 @@ from provd.store.cluster.nodes import KnownNode
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
 from provd.system.polling import Pauses
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 SOURCE = "run/provd-cluster-files"
 REFUSED = "var/lib/pve-cluster/provd-refused"

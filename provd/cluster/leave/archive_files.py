@@ -7,8 +7,8 @@ from provd.domain.cluster.config_backup import Archive
 from provd.domain.errors import ProfileFailed, SshFailed, StoreError, StoreUnavailable
 from provd.domain.text import wording
 from provd.host_os.config_backup.archives import does_not_fit_error
-from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.config_backup.unpackaged_files import separately_listed_paths
+from provd.host_os.config_backup.read.read_node import SystemReader
+from provd.host_os.config_backup.read.unpackaged_files import separately_listed_paths
 from provd.host_os.restore.coverage import to_archive
 from provd.operations.context import Context
 from provd.operations.step import Step

@@ -30,7 +30,7 @@ from provd.proxmox.context import OperationContext
 from provd.store.cluster import departures, way_back
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 POLL_SECONDS = 1.0
 DRAIN_SECONDS = 3600.0

@@ -22,7 +22,7 @@ from provd.proxmox.api.client import LoginRefused
 from provd.proxmox.commands import leave as leave_commands
 from provd.proxmox.context import OperationContext
 from provd.system.polling import Pauses
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 POLL_SECONDS = 1.0
 OFFLINE_SECONDS = 180.0

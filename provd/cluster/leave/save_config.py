@@ -13,8 +13,8 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import ANSWERED
 from provd.domain.operations import Operation, OperationOptions
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.collect import READ_SECONDS
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.collect import READ_SECONDS
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo

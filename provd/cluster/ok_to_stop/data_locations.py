@@ -28,7 +28,7 @@ from provd.domain.guests.infrastructure_guests import (
     canonical_ip,
 )
 from provd.proxmox.read.guest_config import GuestConfig, Volume, holds_data
-from provd.proxmox.read.services import of_storages
+from provd.proxmox.read.node.services import of_storages
 
 
 @frozen(kw_only=True)

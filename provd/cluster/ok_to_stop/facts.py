@@ -18,9 +18,9 @@ from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests, Service
 from provd.domain.guests.migration import NO_GUESTS, Migrations
 from provd.domain.operations import Guests
-from provd.proxmox.read.fencing import Fencing
+from provd.proxmox.read.cluster.fencing import Fencing
 from provd.proxmox.read.guest_config import GuestConfig
-from provd.proxmox.read.services import candidates
+from provd.proxmox.read.node.services import candidates
 
 AUDITOR = (
     "Give the API token and its user the role PVEAuditor on / with propagation, or enter the root password. "

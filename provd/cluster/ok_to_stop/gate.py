@@ -26,7 +26,7 @@ from provd.domain.text.wording import duration, listed
 from provd.proxmox.api.client import LoginRefused
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.context import OperationContext
-from provd.proxmox.read.survey import read_ha_maintenance
+from provd.proxmox.read.cluster.survey import read_ha_maintenance
 from provd.store import steps, unfinished_steps
 from provd.store.baremetal import disk_selections, wipes
 from provd.store.cluster import safeguards

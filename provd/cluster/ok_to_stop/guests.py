@@ -15,7 +15,7 @@ from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.operations import Guests
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import counted, listed
-from provd.proxmox.read.fencing import Fencing
+from provd.proxmox.read.cluster.fencing import Fencing
 
 MOVE_FIRST = "Select “Migrate its guests” (`--migrate-guests`)."
 MOVE_BY_HAND = "Migrate them to other nodes first, or run `provd cluster connect` so that provd can."

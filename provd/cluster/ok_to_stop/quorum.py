@@ -11,8 +11,8 @@ from provd.domain.cluster.quorum import Quorum, quorum_without
 from provd.domain.failures import NoAnswer
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import listed
-from provd.proxmox.read.fencing import Fencing
-from provd.proxmox.read.qdevice import without_vote
+from provd.proxmox.read.cluster.fencing import Fencing
+from provd.proxmox.read.cluster.qdevice import without_vote
 
 NO_QUORUM = "fencing"
 """The name of the check that a reboot only has if it costs the quorum."""

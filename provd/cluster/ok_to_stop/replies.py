@@ -9,9 +9,9 @@ from attrs import frozen
 from provd.cluster.storage.layout import Mount, NodeLayout
 from provd.domain.errors import ClusterFailed
 from provd.host_os.apt.replies import named_facts
-from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.read.node.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 _VOTES = FUNCTIONS + files(__package__).joinpath("votes.sh").read_text()
 _VIEW = FUNCTIONS + files(__package__).joinpath("view.sh").read_text()

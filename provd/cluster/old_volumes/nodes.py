@@ -12,7 +12,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import Run
 from provd.store import hosts
 from provd.store.database import Db
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 COMMAND_SECONDS = 180.0
 NEXT_NODE_SECONDS = 30.0

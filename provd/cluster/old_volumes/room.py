@@ -13,8 +13,8 @@ from provd.domain.recovery.paused_replication import RESERVE_PERCENT, Dataset
 from provd.domain.text.wording import size
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest, read_guests
+from provd.proxmox.read.placement.resources import read_space
 from provd.proxmox.read.probe import ClusterObservation
-from provd.proxmox.read.resources import read_space
 
 
 @frozen(kw_only=True)

@@ -21,7 +21,7 @@ from provd.proxmox.ssh.shell import shell
 from provd.store.cluster import paused_replication
 from provd.store.database import Db, Store
 from provd.store.json_columns import from_json, to_ascii_json
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 log = logging.getLogger("provd.cluster")
 

@@ -11,7 +11,7 @@ import trio
 
 from provd.domain.errors import ProfileFailed
 from provd.host_os.scripts import Run, run_script
-from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.read.node.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
 
 VOTE_SECONDS = 90.0

@@ -15,8 +15,8 @@ from provd.domain.recovery.failback import Line
 from provd.domain.recovery.old_volume_names import without_base
 from provd.domain.recovery.paused_replication import PausedJob
 from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest, output_of, read_absent
-from provd.proxmox.read.migrations import Answers
-from provd.proxmox.read.resources import read_free_space
+from provd.proxmox.read.placement.migrations import Answers
+from provd.proxmox.read.placement.resources import read_free_space
 from provd.proxmox.ssh.shell import shell
 
 _REFIT = files(__package__).joinpath("refit.sh").read_text()

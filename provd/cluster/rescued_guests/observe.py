@@ -20,8 +20,8 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
+from provd.proxmox.read.placement.resources import read_offers
 from provd.proxmox.read.probe import ClusterObservation, Probe, T, each, run_on
-from provd.proxmox.read.resources import read_offers
 
 
 @frozen(kw_only=True)

@@ -19,7 +19,7 @@ from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.proxmox.read.probe import run_on
 from provd.store.recovery import failback
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 
 async def observe_and_save(context: Context, guest: RescuedGuest) -> HomeObservation:

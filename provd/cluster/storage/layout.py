@@ -12,7 +12,7 @@ from provd.domain.cluster.cluster import Storage
 from provd.domain.disks.contents import Content
 from provd.domain.disks.system_disk import is_system_device
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests, Service
-from provd.proxmox.read.services import FILE_SERVER, server_of
+from provd.proxmox.read.node.services import FILE_SERVER, server_of
 
 
 @frozen

@@ -17,7 +17,7 @@ from provd.domain.disks.names import whole_disk
 from provd.domain.disks.recognition import is_called
 from provd.domain.disks.system_disk import SYSTEM_MOUNTS
 from provd.domain.guests.infrastructure_guests import InfrastructureRole, Service
-from provd.proxmox.read.services import of_storage
+from provd.proxmox.read.node.services import of_storage
 
 MOST_HOPS = 3
 """A node can pass on the share of another server. After so many nodes, provd assumes a loop."""

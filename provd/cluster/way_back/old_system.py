@@ -10,7 +10,7 @@ from provd.domain.errors import ClusterFailed
 from provd.host_os.apt.replies import named_facts
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 PROBE_SECONDS = 8.0
 """A machine that is off does not answer, and a clean-up must have time left to report that."""

@@ -8,7 +8,7 @@ from importlib.resources import files
 from provd.host_os.apt.version_cap import PINS
 from provd.host_os.kernels.installed import LIST_KERNELS
 from provd.host_os.restore.kernel.drivers import LOADER
-from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.read.node.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
 
 READ_SECONDS = 240.0

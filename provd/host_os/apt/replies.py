@@ -10,7 +10,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.updates.packages import Package, Space, Updates
 from provd.host_os.kernels.installed import has_half_purged, parse_kernels
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 _INSTALLED = re.compile(r"Inst (\S+) (?:\[(\S+)\] )?\((\S+) ")
 _REMOVED = re.compile(r"Remv (\S+)(?: \[(\S+)\])?")

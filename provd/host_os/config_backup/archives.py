@@ -19,10 +19,11 @@ from provd.domain.hosts import Host
 from provd.domain.operations import Operation
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
-from provd.host_os.config_backup import covered, trees
-from provd.host_os.config_backup.tar import Entry, encode, members, parents, unreadable
+from provd.host_os.config_backup.read import covered
+from provd.host_os.config_backup.read.unpackaged_files import find_patterns
+from provd.host_os.config_backup.storage import trees
+from provd.host_os.config_backup.storage.tar import Entry, encode, members, parents, unreadable
 from provd.host_os.config_backup.transfer import PACK, READERS, Incoming
-from provd.host_os.config_backup.unpackaged_files import find_patterns
 from provd.host_os.restore.coverage import Selection
 from provd.host_os.scripts import cause
 from provd.proxmox.ssh.shell import shell
@@ -31,7 +32,7 @@ from provd.store.database import Db, Store, now
 from provd.store.host_os import archives, content
 from provd.store.host_os.content import ChunkReader, Writer
 from provd.system.keys import Seal
-from provd.system.ssh import Completed, OutputStream, Session
+from provd.system.ssh.ssh_client import Completed, OutputStream, Session
 
 RESERVE = 2 << 30
 """The bytes of provd's disk that archives leave free: enough for a new image and a backup of the database."""

@@ -21,8 +21,7 @@ from provd.domain.errors import (
 )
 from provd.domain.hosts import Host, HostId
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.collect import READ_SECONDS, read_settings
-from provd.host_os.config_backup.diff_versions import changes, lost_essentials, with_machine
+from provd.host_os.config_backup.browse.diff_versions import changes, lost_essentials, with_machine
 from provd.host_os.config_backup.etc_pve.save import (
     cluster_changes,
     cluster_part,
@@ -30,14 +29,15 @@ from provd.host_os.config_backup.etc_pve.save import (
     read_cluster_files,
     with_cluster_files,
 )
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.collect import READ_SECONDS, read_settings
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Files
+from provd.host_os.config_backup.storage.tar import Files
 from provd.host_os.restore.address import address_of
 from provd.host_os.restore.preview import shown
 from provd.proxmox.access import ClusterAccess
-from provd.proxmox.read.machine import describe_command, parse_machine
-from provd.proxmox.read.risks import parse_risks, risks_command
+from provd.proxmox.read.node.machine import describe_command, parse_machine
+from provd.proxmox.read.node.risks import parse_risks, risks_command
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.background_jobs.deferrals import host_deferral
 from provd.store.background_jobs.registry import ScheduledJob

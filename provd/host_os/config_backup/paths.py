@@ -6,7 +6,7 @@ from enum import StrEnum
 from hashlib import md5
 
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry, encode
+from provd.host_os.config_backup.storage.tar import Entry, encode
 from provd.host_os.restore import interfaces
 
 SSHD_CONFIG = re.compile(r"etc/ssh/sshd_config(\.d/.*\.conf)?")

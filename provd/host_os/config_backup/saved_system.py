@@ -7,7 +7,7 @@ from functools import cached_property
 from attrs import field, frozen
 
 from provd.domain.cluster.config_backup import CephServices
-from provd.host_os.config_backup.tar import Entry, Files
+from provd.host_os.config_backup.storage.tar import Entry, Files
 
 _NUMBER = re.compile(r"[0-9]{1,20}")
 

@@ -11,8 +11,8 @@ from attrs import define
 
 from provd.domain.errors import ProfileFailed
 from provd.domain.text import wording
-from provd.host_os.config_backup import tar
-from provd.host_os.config_backup.tar import Entry, Files, encode, parents
+from provd.host_os.config_backup.storage import tar
+from provd.host_os.config_backup.storage.tar import Entry, Files, encode, parents
 from provd.host_os.scripts import Run, cause, run_script
 from provd.proxmox.ssh.shell import shell
 

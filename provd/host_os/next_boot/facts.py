@@ -15,7 +15,7 @@ from provd.host_os.restore.kernel.drivers import FUNCTIONS, blacklisted, module_
 from provd.host_os.restore.kernel.next_boot import ConnectedNic
 from provd.host_os.scripts import Run
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 _READ = 'r="${PROVD_ROOT:-}"\n' + FUNCTIONS + files(__package__).joinpath("facts.sh").read_text()
 

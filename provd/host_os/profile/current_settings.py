@@ -12,7 +12,7 @@ from provd.domain.provisioning.network import Management, Special
 from provd.domain.provisioning.profile import NO_PROFILE, Profile
 from provd.domain.text.input_parser import InputErrors, new_parser, parse, show_path
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore import network as restored
 from provd.host_os.restore.interfaces import MAIN, stanzas
 from provd.host_os.restore.nics import read_nics

@@ -15,10 +15,10 @@ from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.profile import Repositories
 from provd.host_os import scripts
 from provd.host_os.config_backup import paths, transfer
-from provd.host_os.config_backup.collect import Detail, read_settings
 from provd.host_os.config_backup.paths import SSHD_CONFIG, FileTopic
+from provd.host_os.config_backup.read.collect import Detail, read_settings
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry, Files, encode, pack, parents
+from provd.host_os.config_backup.storage.tar import Entry, Files, encode, pack, parents
 from provd.host_os.network import ATTEMPT_SECONDS, NETWORK_IN_USE, try_network
 from provd.host_os.restore import compare, interfaces, network, software
 from provd.host_os.restore.apt import install

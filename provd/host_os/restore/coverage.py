@@ -9,10 +9,11 @@ from enum import StrEnum
 
 from attrs import evolve, frozen
 
-from provd.host_os.config_backup import covered, paths
+from provd.host_os.config_backup import paths
 from provd.host_os.config_backup.paths import FileTopic
-from provd.host_os.config_backup.tar import is_below
-from provd.host_os.config_backup.unpackaged_files import DiskFile, FileKind, is_built_link
+from provd.host_os.config_backup.read import covered
+from provd.host_os.config_backup.read.unpackaged_files import DiskFile, FileKind, is_built_link
+from provd.host_os.config_backup.storage.tar import is_below
 from provd.host_os.restore import mounts
 from provd.host_os.restore.apt.packages import PINNED_KERNEL
 from provd.host_os.restore.plan import NOT_CHOSEN, TOO_LARGE, RestorePlan

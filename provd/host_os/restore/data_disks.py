@@ -9,7 +9,7 @@ from importlib.resources import files
 
 from provd.domain.errors import ProfileFailed
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import encode
+from provd.host_os.config_backup.storage.tar import encode
 from provd.host_os.restore.mounts import Devices, FstabEntry, unescape
 from provd.host_os.scripts import Run, run_script
 

@@ -9,7 +9,7 @@ from attrs import evolve, frozen
 
 from provd.domain.disks.system_disk import SYSTEM_MOUNTS, is_system_device
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import encode, parents
+from provd.host_os.config_backup.storage.tar import encode, parents
 from provd.proxmox.read.guest_config import GuestConfig
 
 LOCAL = "var/lib/vz"

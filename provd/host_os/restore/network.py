@@ -10,7 +10,7 @@ from attrs import evolve
 from provd.domain.hosts import IPAddress, StaticAddress
 from provd.domain.provisioning.network import IPInterface
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry, Files, encode
+from provd.host_os.config_backup.storage.tar import Entry, Files, encode
 from provd.host_os.restore import interfaces
 from provd.host_os.restore.uplinks import Uplink, uplinks
 

@@ -2,7 +2,7 @@
 
 from attrs import evolve
 
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.restore.plan import RestorePlan
 from provd.operations.context import Context
 

@@ -14,9 +14,9 @@ from provd.domain.provisioning.profile import NO_PROFILE, Profile, Repositories
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup import paths
 from provd.host_os.config_backup.paths import FileTopic
+from provd.host_os.config_backup.read.unpackaged_files import DiskFile, FileKind, empty_directories, stock
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry, Files, encode, is_below, parents
-from provd.host_os.config_backup.unpackaged_files import DiskFile, FileKind, empty_directories, stock
+from provd.host_os.config_backup.storage.tar import Entry, Files, encode, is_below, parents
 from provd.host_os.restore import accounts, interfaces, mounts, network, software
 from provd.host_os.restore.apt.packages import PINNED_KERNEL, PackageOutcome, Packages, choose
 from provd.host_os.restore.kernel.drivers import KernelDriver, blacklisted, drivers, without_blacklists

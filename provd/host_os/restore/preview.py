@@ -12,10 +12,11 @@ from provd.domain.provisioning.network import Management, interfaces_file
 from provd.domain.provisioning.profile import Repositories
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
-from provd.host_os.config_backup import covered, paths
+from provd.host_os.config_backup import paths
 from provd.host_os.config_backup.paths import FileTopic
-from provd.host_os.config_backup.tar import is_below, parents
-from provd.host_os.config_backup.unpackaged_files import FileKind
+from provd.host_os.config_backup.read import covered
+from provd.host_os.config_backup.read.unpackaged_files import FileKind
+from provd.host_os.config_backup.storage.tar import is_below, parents
 from provd.host_os.restore import accounts, coverage, interfaces, mounts, network, software
 from provd.host_os.restore.apt.packages import PINNED_KERNEL, PackageOutcome
 from provd.host_os.restore.coverage import Coverage, DiskItem

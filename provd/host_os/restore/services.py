@@ -6,7 +6,7 @@ from provd.domain.cluster.cluster import Storage
 from provd.domain.guests.infrastructure_guests import Service
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore.mounts import mounts, unescape
-from provd.proxmox.read import services
+from provd.proxmox.read.node import services
 
 _NETWORK_FILES = ("etc/network/interfaces", "etc/resolv.conf")
 

@@ -15,7 +15,7 @@ from provd.host_os.restore.kernel.drivers import LOADER
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Finding, Unseen
 from provd.monitoring.health.nodes import NodeReport
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 ESP = "c12a7328-f81f-11d2-ba4b-00a0c93ec93b"
 SMALLEST = 256 << 20

@@ -11,7 +11,7 @@ from provd.cluster.monitor import ClusterMonitor
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.connection import ClusterConnection
-from provd.proxmox.read.survey import read_guests
+from provd.proxmox.read.cluster.survey import read_guests
 from provd.store.database import now
 from provd.store.host_changes import AppState
 

@@ -10,7 +10,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact
 from provd.proxmox.api.client import CertificateChanged, ClusterStatus, check_certificate
 from provd.proxmox.connection import ClusterConnection
-from provd.proxmox.read.survey import read_ha_maintenance
+from provd.proxmox.read.cluster.survey import read_ha_maintenance
 from provd.store.cluster.nodes import KnownNode
 
 # Time limits for the node that provd asks first, and for asking all of them at once.

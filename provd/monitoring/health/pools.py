@@ -4,9 +4,9 @@ from importlib.resources import files
 
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
-from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.read.node.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 COMMAND = shell(
     FUNCTIONS + "".join((files(__package__) / script).read_text() for script in ("qdevice.sh", "pools.sh"))

@@ -12,7 +12,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.host_os.apt.replies import named_facts
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Finding, Unseen
 from provd.monitoring.health.nodes import NodeReport
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 # The grace periods of the alert, normally and during work on a node. It takes two readings, because the
 # QDevice's server may restart. As a guest, it can be off with its node.

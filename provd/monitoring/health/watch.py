@@ -40,7 +40,7 @@ from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, now
 from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import node_readings
-from provd.system.ssh import AuthRefused
+from provd.system.ssh.ssh_client import AuthRefused
 
 # Seconds until the first poll, and between two. A poll takes up to 20 s, and a notification needs two.
 SOON = 3.0

@@ -15,7 +15,7 @@ from provd.domain.guests.infrastructure_guests import (
     KnownGuest,
     canonical_ip,
 )
-from provd.proxmox.read import services
+from provd.proxmox.read.node import services
 from provd.store.guests import infrastructure_guests, known_guests
 from provd.store.host_changes import AppState, Change
 

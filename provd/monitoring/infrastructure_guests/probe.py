@@ -13,8 +13,8 @@ from provd.host_os.apt.replies import named_facts
 from provd.host_os.restore.mounts import unescape
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import rows
-from provd.proxmox.read import services as uses
 from provd.proxmox.read.guests import Run
+from provd.proxmox.read.node import services as uses
 from provd.proxmox.ssh.shell import shell
 
 _SCRIPT = files(__package__).joinpath("probe.sh").read_text()

@@ -24,9 +24,10 @@ from provd.monitoring.health.ssh_checks import AT_ONCE, POOLS, READ_SECONDS
 from provd.monitoring.infrastructure_guests import probe
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
-from provd.proxmox.read import backups, services
+from provd.proxmox.read import backups
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig
+from provd.proxmox.read.node import services
 from provd.proxmox.read.probe import ClusterObservation, Probe, each, run_on
 from provd.store import operations
 from provd.store.background_jobs.deferrals import cluster_deferral, node_deferral

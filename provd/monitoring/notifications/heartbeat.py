@@ -7,7 +7,7 @@ from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import NotificationFailed
 from provd.domain.text.secrets import Secret, without
 from provd.monitoring.notifications.notifier import deadline
-from provd.system.http_client import HTTPError, InvalidURL, Response, describe_failure, open_client
+from provd.system.http.http_client import HTTPError, InvalidURL, Response, describe_failure, open_client
 
 HEARTBEAT = BackgroundJob(
     name="heartbeat",

@@ -41,7 +41,7 @@ from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import notifications
 from provd.store.monitoring.notifications import DeliveryProgress
 from provd.store.retry import retry_delay
-from provd.system.http_client import open_client
+from provd.system.http.http_client import open_client
 
 PAUSE_SECONDS = 60.0
 """The minimum time between two messages to a person."""

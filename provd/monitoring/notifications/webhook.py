@@ -8,7 +8,7 @@ import hmac
 from provd.domain.errors import Invalid, NotificationFailed
 from provd.domain.text.secrets import Secret, without
 from provd.system import clock
-from provd.system.http_client import AsyncClient, HTTPError, InvalidURL, describe_failure
+from provd.system.http.http_client import AsyncClient, HTTPError, InvalidURL, describe_failure
 
 PREFIX = "whsec_"
 KEY_BYTES = range(24, 65)

@@ -12,7 +12,7 @@ from provd.domain.hosts import HostOptions
 from provd.domain.provisioning.network import Interface, Management, address_in, is_virtual
 from provd.domain.provisioning.profile import NO_PROFILE
 from provd.domain.text.wording import listed
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.profile.current_settings import read_current_settings
 from provd.provisioning.preflight.address_conflicts import parse_answer, probe_command
 from provd.provisioning.preflight.facts import RebuildFacts

@@ -23,7 +23,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.domain.provisioning.install_plan import parse_filesystem, parse_raid
 from provd.domain.provisioning.root_system import Proposal, RootSystem, propose
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.operations.runner import Operations
 from provd.provisioning.add.create_cluster import ClusterCreator, ClusterRequest
 from provd.provisioning.add.install_choices import (

@@ -9,7 +9,7 @@ from provd.domain.baremetal.identity import HostIdentity, Identity, Match, compa
 from provd.domain.cluster.recognition import recognize
 from provd.domain.errors import MachineRefused
 from provd.domain.hosts import Host, Mac
-from provd.proxmox.read.node_machines import NodeMachines
+from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.store import hosts
 from provd.store.baremetal import identities
 from provd.store.cluster import node_machines

@@ -51,7 +51,7 @@ from provd.provisioning.callbacks.machine_tokens import MachineTokens, answer_co
 from provd.provisioning.callbacks.new_system_reports import NewSystemReports
 from provd.provisioning.callbacks.rehearsal_reports import RehearsalReports
 from provd.proxmox.context import OperationContext
-from provd.proxmox.read.node_machines import NodeMachines
+from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.proxmox.ssh.temporary_key import KEY_LIVES
 from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections, first_networks, hardware, identities

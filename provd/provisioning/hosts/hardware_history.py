@@ -18,7 +18,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.proxmox.connection import ClusterConnection
-from provd.proxmox.read.survey import read_disks, read_online_nodes
+from provd.proxmox.read.cluster.survey import read_disks, read_online_nodes
 from provd.store import hosts
 from provd.store.background_jobs.deferrals import cluster_deferral
 from provd.store.background_jobs.registry import ScheduledJob

@@ -30,10 +30,10 @@ from provd.provisioning.hosts.server_type import awaits_type, choose_server_type
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
-from provd.proxmox.read.machine import RUNNING_SYSTEM, Machine
-from provd.proxmox.read.management_nic import find_management_nic, read_interfaces
-from provd.proxmox.read.node_machines import NodeMachines
-from provd.proxmox.read.survey import read_disks, read_online_nodes
+from provd.proxmox.read.cluster.survey import read_disks, read_online_nodes
+from provd.proxmox.read.node.machine import RUNNING_SYSTEM, Machine
+from provd.proxmox.read.node.management_nic import find_management_nic, read_interfaces
+from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.store import hosts, operations
 from provd.store.baremetal import identities
 from provd.store.cluster import departures, imported_nodes, node_machines

@@ -15,7 +15,7 @@ from provd.domain.errors import InventoryFailed
 from provd.domain.hosts import Host
 from provd.domain.text.secrets import Secret, without
 from provd.proxmox.credentials.files import credentials_dir
-from provd.system.http_client import (
+from provd.system.http.http_client import (
     AsyncClient,
     HTTPError,
     InvalidURL,

@@ -16,7 +16,7 @@ from provd.store.database import now
 from provd.store.host_changes import AppState, Change
 from provd.store.inventory_outbox import PendingRegistration
 from provd.store.retry import retry_delay
-from provd.system.http_client import AsyncClient
+from provd.system.http.http_client import AsyncClient
 
 ATTEMPT_SECONDS = 60.0
 """Time limit for one request, so that a slow one does not delay the others."""

@@ -5,7 +5,7 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.layout import Layout
 from provd.domain.text.wording import listed
-from provd.host_os.config_backup.diff_versions import machine_of
+from provd.host_os.config_backup.browse.diff_versions import machine_of
 from provd.host_os.restore import network
 from provd.provisioning.manual_install.target import ManualSystem
 from provd.provisioning.preflight.checks.layout import LOCAL_STORAGE

@@ -14,7 +14,7 @@ from provd.proxmox.ssh.key_removal import remove_key_command
 from provd.proxmox.ssh.temporary_key import add_key_command
 from provd.store.database import now
 from provd.system.keys import KeyPair
-from provd.system.ssh import connect
+from provd.system.ssh.ssh_client import connect
 
 SECONDS = 30.0
 

@@ -15,13 +15,13 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.domain.updates.versions import Versions
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore.interfaces import MAIN
 from provd.host_os.restore.network import RESOLV
 from provd.provisioning.manual_install.releases import parse_releases
-from provd.proxmox.read.machine import Machine, describe_command, parse_description
+from provd.proxmox.read.node.machine import Machine, describe_command, parse_description
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 Run = Callable[[str], Awaitable[Completed]]
 

@@ -27,7 +27,7 @@ from provd.store import hosts
 from provd.store.baremetal import manual_installs
 from provd.store.cluster import nodes
 from provd.store.database import Db, Store
-from provd.system.http_client import open_client
+from provd.system.http.http_client import open_client
 
 
 @frozen(kw_only=True)

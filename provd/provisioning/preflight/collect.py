@@ -47,8 +47,8 @@ from provd.provisioning.preflight.restore_facts import RestorationReader
 from provd.provisioning.preflight.unknown_systems import UnknownSystems
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.api.client import LoginRefused
-from provd.proxmox.read.machine import Machine
-from provd.proxmox.read.node_machines import NodeMachines
+from provd.proxmox.read.node.machine import Machine
+from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.store import hosts, images, operations, unfinished_steps
 from provd.store.baremetal import boot_consents, hardware
 from provd.store.cluster import nodes as stored_nodes

@@ -23,7 +23,7 @@ from provd.host_os.restore.plan import RestorePlan
 from provd.host_os.restore.preview import RestorePreview
 from provd.provisioning.preflight.address_conflicts import AddressConflict
 from provd.provisioning.preflight.first_network import simplest_uplinks
-from provd.proxmox.read.risks import Risks
+from provd.proxmox.read.node.risks import Risks
 
 
 @frozen(kw_only=True)

@@ -30,7 +30,7 @@ from provd.domain.provisioning.network import Management, interfaces_file
 from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.profile import NO_PROFILE, Profile
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore import network, software
 from provd.host_os.restore.interfaces import MAIN
 from provd.host_os.restore.services import of_settings

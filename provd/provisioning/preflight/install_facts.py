@@ -24,7 +24,7 @@ from provd.provisioning.preflight.secure_boot_facts import SecureBootFacts, Secu
 from provd.provisioning.preflight.trial_download import download_here, download_on_node
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands.leave import boot_entry_command
-from provd.proxmox.read.firmware import firmware_command, parse_firmware
+from provd.proxmox.read.node.firmware import firmware_command, parse_firmware
 from provd.store.images import Image
 
 PER_NODE_SECONDS = 30.0

@@ -11,7 +11,7 @@ from provd.domain.text.secrets import Secret
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.api.responses import rows
 from provd.proxmox.connection import ClusterConnection
-from provd.proxmox.read.risks import Risks, parse_risks, risks_command
+from provd.proxmox.read.node.risks import Risks, parse_risks, risks_command
 
 READ_SECONDS = 15.0
 

@@ -6,8 +6,8 @@ import trio
 
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreError
 from provd.domain.text.secrets import Secret
-from provd.host_os.config_backup.collect import Detail
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.collect import Detail
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.provisioning.preflight.fact_groups import Peer
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.store import hosts

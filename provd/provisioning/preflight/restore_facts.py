@@ -15,9 +15,9 @@ from provd.domain.failures import NoPlan
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
-from provd.host_os.config_backup import from_api
-from provd.host_os.config_backup.collect import Detail
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read import from_api
+from provd.host_os.config_backup.read.collect import Detail
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.profile import own_script
 from provd.host_os.restore import network

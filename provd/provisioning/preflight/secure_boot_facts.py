@@ -6,7 +6,7 @@ from provd.baremetal.pxe.boot_servers import NetworkBoot
 from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.domain.baremetal.boot_loaders import SHIM
 from provd.domain.hosts import Host
-from provd.proxmox.read.firmware import FirmwareState
+from provd.proxmox.read.node.firmware import FirmwareState
 
 
 @frozen(kw_only=True)

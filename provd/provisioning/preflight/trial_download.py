@@ -9,7 +9,7 @@ from provd.baremetal.images.samples import Sample
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.scripts import Run
 from provd.proxmox.ssh.shell import shell
-from provd.system.http_client import HTTPError, describe_failure, open_client
+from provd.system.http.http_client import HTTPError, describe_failure, open_client
 
 SECONDS = 10
 MOST_BYTES = 256 << 10

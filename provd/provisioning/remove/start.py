@@ -26,7 +26,7 @@ from provd.provisioning.wipe.disks import known_disks
 from provd.provisioning.wipe.options import WipeOptions
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.passwords import ClusterPasswords
-from provd.proxmox.read.survey import read_cluster
+from provd.proxmox.read.cluster.survey import read_cluster
 from provd.store.host_changes import AppState
 
 QUERY_SECONDS = 5.0

@@ -22,7 +22,7 @@ from provd.store.baremetal import wipes
 from provd.store.cluster import baselines, node_machines
 from provd.store.database import now
 from provd.store.host_os import config_backup
-from provd.system.ssh import AuthRefused
+from provd.system.ssh.ssh_client import AuthRefused
 
 SECONDS = 40.0
 """The time limit for reading the cluster: enough to give up on one node that hangs, and to query the next."""

@@ -43,8 +43,8 @@ from provd.provisioning.selftest.machines import ASK_SECONDS, SelftestMachines, 
 from provd.provisioning.selftest.node import NodeOffer, offer_command, parse_offer
 from provd.provisioning.selftest.placement import CandidateNode, VmNeeds, best_placement
 from provd.proxmox.admin import NO_KEY
-from provd.proxmox.read.capacity import read_capacities
-from provd.proxmox.read.firmware import FirmwareState
+from provd.proxmox.read.node.firmware import FirmwareState
+from provd.proxmox.read.placement.capacity import read_capacities
 from provd.store import hosts, images, operations
 from provd.store.baremetal import hardware, selftests
 from provd.store.database import Db, Store

@@ -11,7 +11,7 @@ from attrs import frozen
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
-from provd.proxmox.read.firmware import FIRMWARE, FirmwareState, parse_firmware
+from provd.proxmox.read.node.firmware import FIRMWARE, FirmwareState, parse_firmware
 from provd.proxmox.ssh.shell import shell
 
 _NODE = files(__package__).joinpath("node.sh").read_text()

@@ -24,7 +24,7 @@ from provd.provisioning.selftest.machines import (
     SelftestMachines,
     describe_machine,
 )
-from provd.proxmox.read.machine import describe_command, parse_machine
+from provd.proxmox.read.node.machine import describe_command, parse_machine
 from provd.store import activity, hosts, images
 from provd.store.baremetal import disk_selections, selftests
 from provd.store.database import Db

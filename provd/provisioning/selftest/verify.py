@@ -9,9 +9,9 @@ from provd.domain.activity import Event
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.selftest import DATA_BYTES, Proof, Selftest, firmware_words
 from provd.host_os.apt.replies import named_facts
-from provd.proxmox.read.firmware import FIRMWARE, FirmwareState, parse_firmware
+from provd.proxmox.read.node.firmware import FIRMWARE, FirmwareState, parse_firmware
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 _SCRIPT = files(__package__).joinpath("installed.sh").read_text()
 

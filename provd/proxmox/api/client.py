@@ -25,7 +25,7 @@ from provd.domain.text.secrets import Secret
 from provd.proxmox.api.repeats import Interrupted, Retries
 from provd.proxmox.api.responses import parse, parse_rows, read_response, rows, unexpected
 from provd.proxmox.credentials.api_token import ApiToken
-from provd.system.http_client import (
+from provd.system.http.http_client import (
     DROPPED,
     AsyncClient,
     HTTPError,

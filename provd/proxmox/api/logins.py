@@ -11,7 +11,7 @@ from attrs import define, field, frozen
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.credentials.api_token import ApiToken
-from provd.system.http_client import AsyncClient, open_client
+from provd.system.http.http_client import AsyncClient, open_client
 
 KEPT_SECONDS = 60.0
 """How long a login with a password is reused.

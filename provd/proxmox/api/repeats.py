@@ -10,7 +10,7 @@ import trio
 from attrs import define
 
 from provd.domain.errors import ClusterFailed
-from provd.system.http_client import Response
+from provd.system.http.http_client import Response
 from provd.system.polling import Pauses
 
 REPEAT_SECONDS = 6.0

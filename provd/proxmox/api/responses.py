@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 from provd.domain.errors import ClusterFailed, Invalid
 from provd.domain.text import input_parser
 from provd.domain.text.input_parser import InputErrors
-from provd.system.http_client import Response
+from provd.system.http.http_client import Response
 
 T = TypeVar("T")
 

@@ -17,9 +17,9 @@ from provd.domain.errors import ClusterFailed
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import read_response, unexpected
 from provd.proxmox.ssh.shell import shell
-from provd.system.http_client import HTTPError, describe_failure
-from provd.system.ssh import Completed
-from provd.system.websocket import WebSocket, open_websocket
+from provd.system.http.http_client import HTTPError, describe_failure
+from provd.system.http.websocket import WebSocket, open_websocket
+from provd.system.ssh.ssh_client import Completed
 
 SECONDS = 15.0
 READ_SECONDS = 90.0

@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from provd.domain.cluster.cluster import Guest, program_of
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
-from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.read.node.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
 
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?", re.ASCII)

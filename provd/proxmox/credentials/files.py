@@ -10,7 +10,7 @@ from provd.domain.errors import ConfigError, Invalid
 from provd.domain.text.secrets import Secret
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.system.keys import KeyPair
-from provd.system.private_key import parse_private_key
+from provd.system.ssh.private_key import parse_private_key
 
 
 @frozen(kw_only=True)

@@ -9,7 +9,7 @@ from provd.domain.errors import ClusterFailed
 from provd.proxmox.credentials import commands
 from provd.proxmox.credentials.files import ClusterCredentials
 from provd.proxmox.ssh.key_removal import remove_key_command
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 _USER = r"provd(?:-[0-9a-f]{8})?@pve"
 _KEY = re.compile(

@@ -20,7 +20,7 @@ from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import AppState, Change
 from provd.store.retry import retry_delay
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 SECONDS = 90.0
 """Time limit for renewing the token on one node."""

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from attrs import frozen
 
 from provd.proxmox.read.guests import Run
-from provd.proxmox.read.migrations import query_cluster
+from provd.proxmox.read.placement.migrations import query_cluster
 
 _JOBS = "/cluster/backup"
 

@@ -15,7 +15,7 @@ from attrs import frozen
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.proxmox.read.guests import CONTENT, MAY_USE, Run, StoredGuest, output_of
-from provd.proxmox.read.migrations import GET_ALL, Answers
+from provd.proxmox.read.placement.migrations import GET_ALL, Answers
 from provd.proxmox.ssh.shell import shell
 
 _LIST = CONTENT + files(__package__).joinpath("backups.sh").read_text()

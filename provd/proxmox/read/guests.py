@@ -17,10 +17,10 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import guest_label
 from provd.proxmox.api.responses import parse_rows, with_underscores
+from provd.proxmox.read.cluster.survey_parse import StorageSettings
 from provd.proxmox.read.guest_config import GuestConfig, Volume
-from provd.proxmox.read.survey_parse import StorageSettings
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 Run = Callable[[str], Awaitable[Completed]]
 """Runs a shell command on a node."""

@@ -17,7 +17,7 @@ from provd.domain.recovery.paused_replication import PausedReplication
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import Run
 from provd.store.database import now
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 T = TypeVar("T")
 U = TypeVar("U")

@@ -4,7 +4,7 @@ import re
 
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 _READ = """\
 cd "${PROVD_ROOT:-}/etc/pve/local" || exit

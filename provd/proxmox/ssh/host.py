@@ -15,7 +15,7 @@ from provd.proxmox.context import OperationContext
 from provd.store.database import now
 from provd.system.keys import KeyPair
 from provd.system.polling import Pauses
-from provd.system.ssh import AuthRefused, Completed, Session, connect
+from provd.system.ssh.ssh_client import AuthRefused, Completed, Session, connect
 
 T = TypeVar("T")
 

@@ -14,7 +14,7 @@ from provd.store.cluster import nodes
 from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db
 from provd.store.host_changes import AppState
-from provd.system.ssh import learn_host_key
+from provd.system.ssh.ssh_client import learn_host_key
 
 
 @frozen(eq=False)

@@ -14,7 +14,7 @@ from attrs import Factory, define, field
 
 from provd.domain.errors import SshFailed
 from provd.system.keys import KeyPair
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 log = logging.getLogger("provd.cluster")
 

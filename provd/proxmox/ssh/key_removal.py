@@ -10,7 +10,7 @@ from provd.domain.errors import Invalid, JoinFailed
 from provd.proxmox.context import OperationContext
 from provd.proxmox.ssh.host import HostSsh
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import AuthRefused, Session
+from provd.system.ssh.ssh_client import AuthRefused, Session
 
 _KEY_BODY = re.compile(r"[A-Za-z0-9+/]{40,}={0,2}")
 

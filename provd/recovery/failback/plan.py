@@ -22,8 +22,8 @@ from provd.domain.text.wording import listed
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.proxmox.read.guests import StoredGuest
+from provd.proxmox.read.placement.resources import read_free_space
 from provd.proxmox.read.probe import run_on
-from provd.proxmox.read.resources import read_free_space
 
 
 @frozen(kw_only=True)

@@ -25,7 +25,7 @@ from provd.recovery.failback.plan import PlannedFailback
 from provd.store import unfinished_steps
 from provd.store.guests import infrastructure_guests
 from provd.store.recovery import failback
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 _AT_REST = ("started", "stopped", "disabled")
 

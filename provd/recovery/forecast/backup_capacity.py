@@ -7,7 +7,7 @@ from provd.domain.failures import NoAnswer
 from provd.proxmox.read.backup_jobs import read_jobs
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.resources import read_offers
+from provd.proxmox.read.placement.resources import read_offers
 from provd.recovery.forecast.assume_dead import AssumedDeath
 from provd.recovery.rescue.sources import backed_up
 

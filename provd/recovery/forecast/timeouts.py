@@ -7,7 +7,7 @@ from attrs import Factory, frozen
 
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.probe import RunOn
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 SLOW_SECONDS = 5.0
 MOST_WAITS = 3

@@ -29,7 +29,7 @@ from provd.host_os.restore import network
 from provd.provisioning.preflight.checks import installation, reachability
 from provd.provisioning.preflight.checks.ceph import packages
 from provd.provisioning.preflight.run import PreflightReport, run_checks
-from provd.proxmox.read.risks import Risks
+from provd.proxmox.read.node.risks import Risks
 from provd.recovery.replace import guest_checks
 from provd.recovery.replace.facts import ReplacementFacts
 from provd.recovery.replace.lost_settings import as_sentence

@@ -27,8 +27,8 @@ from provd.domain.hosts import Host, HostId, HostOptions, Mac, Membership
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.restore import Restore
 from provd.domain.recovery.replace import check_nic_mapping, propose_nic_mapping
-from provd.host_os.config_backup.diff_versions import machine_of
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.browse.diff_versions import machine_of
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network
 from provd.host_os.restore.address import choose_address

@@ -19,7 +19,7 @@ from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.ssh.shell import shell
-from provd.system.ssh import Session
+from provd.system.ssh.ssh_client import Session
 
 KEY_BYTES = 256
 PREPARE_SECONDS = 60.0

@@ -14,7 +14,7 @@ from provd.domain.guests.data_sources import awaited_servers
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation, Safeguards
 from provd.domain.recovery.replace import GuestRestore, NewMachine, Replacement, ShownBackup
-from provd.host_os.config_backup.diff_versions import ROOT_KEY, machine_of
+from provd.host_os.config_backup.browse.diff_versions import ROOT_KEY, machine_of
 from provd.operations.runner import Operations
 from provd.provisioning.manual_install.log_in import with_temporary_key
 from provd.provisioning.preflight.checks.storage import adds_storage

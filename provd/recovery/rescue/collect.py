@@ -25,14 +25,14 @@ from provd.domain.guests.condition import Place
 from provd.domain.health import Reading
 from provd.domain.hosts import Host
 from provd.domain.recovery.rescue import RescueRequest
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.backups import read_bound_jobs
-from provd.proxmox.read.capacity import read_capacities
 from provd.proxmox.read.guests import StoredGuest
+from provd.proxmox.read.placement.capacity import read_capacities
+from provd.proxmox.read.placement.resources import Inactive, Offers, read_free_space, read_offers
 from provd.proxmox.read.probe import ClusterObservation, each, run_on
-from provd.proxmox.read.resources import Inactive, Offers, read_free_space, read_offers
 from provd.recovery.replace.corosync_key import read_conf
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provd.store import operations

@@ -16,7 +16,7 @@ from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.resources import Offers
+from provd.proxmox.read.placement.resources import Offers
 
 
 @frozen(kw_only=True)

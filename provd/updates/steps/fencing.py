@@ -12,7 +12,7 @@ from provd.domain.text.wording import duration
 from provd.host_os.apt.run import update_progress
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
-from provd.proxmox.read.fencing import Fencing
+from provd.proxmox.read.cluster.fencing import Fencing
 from provd.store import unfinished_steps
 from provd.system.polling import Pauses
 

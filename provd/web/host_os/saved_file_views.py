@@ -9,7 +9,7 @@ from provd.domain.cluster.config_backup import Archive
 from provd.domain.errors import StoreError
 from provd.domain.hosts import Host, OperationId
 from provd.domain.text.file_names import escaped, unescaped
-from provd.host_os.config_backup.browsing import (
+from provd.host_os.config_backup.browse.browsing import (
     ListedFile,
     find,
     kind_of,
@@ -18,8 +18,8 @@ from provd.host_os.config_backup.browsing import (
     search,
     sources,
 )
-from provd.host_os.config_backup.changes import changes, owner_of
-from provd.host_os.config_backup.reading import Saved, SavedFiles
+from provd.host_os.config_backup.browse.changes import changes, owner_of
+from provd.host_os.config_backup.browse.reading import Saved, SavedFiles
 from provd.web.json_views import Time, rfc3339
 
 

@@ -9,8 +9,8 @@ from quart import Blueprint, Response, request
 from provd.domain.errors import NotFound, StoreError
 from provd.domain.hosts import Host, HostId
 from provd.domain.text.file_names import unescaped
-from provd.host_os.config_backup.browsing import explain_read_errors, find, sources
-from provd.host_os.config_backup.reading import SavedFiles
+from provd.host_os.config_backup.browse.browsing import explain_read_errors, find, sources
+from provd.host_os.config_backup.browse.reading import SavedFiles
 from provd.parts import Parts
 from provd.web.downloads import streamed
 from provd.web.host_os.saved_file_views import (

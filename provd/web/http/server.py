@@ -41,7 +41,7 @@ from hypercorn.typing import (
 from hypercorn.utils import parse_socket_addr
 
 from provd.domain.errors import ConfigError, InUse
-from provd.system.local_socket import connected_user
+from provd.system.http.local_socket import connected_user
 from provd.web.http.connection_limit import SIGN_IN, ConnectionLimit, Slot, open_listeners, plain_address
 from provd.web.http.tls import TlsStream, open_stream
 

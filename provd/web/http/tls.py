@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 import trio
 
 from provd.config.provisioning import Config
-from provd.system import certificate
+from provd.system.http import certificate
 
 HANDSHAKE_SECONDS = 10
 HANDSHAKE = b"\x16"

@@ -21,8 +21,8 @@ from deploy.lab.machine.ssh import sshfs
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.logins import ApiLogins
-from provd.system import ssh
-from provd.system.private_key import parse_private_key
+from provd.system.ssh import ssh_client
+from provd.system.ssh.private_key import parse_private_key
 from support.timeouts import TIMEOUT
 
 ROOT = '"${PROVD_ROOT:-}"'
@@ -34,7 +34,7 @@ MARKER = "/etc/provd-contract"
 class Node:
     name: str
     address: str
-    _execute: Callable[[str, bytes], Awaitable[ssh.Completed]]
+    _execute: Callable[[str, bytes], Awaitable[ssh_client.Completed]]
 
     async def run(self, command, stdin=b""):
         with trio.fail_after(TIMEOUT):
@@ -90,7 +90,7 @@ async def real(file):
         nodes = []
         for name, node in settings.pop("nodes").items():
             session = await stack.enter_async_context(
-                ssh.connect(node["address"], 22, "root", key, [node["host_key"]])
+                ssh_client.connect(node["address"], 22, "root", key, [node["host_key"]])
             )
             nodes.append(Node(name, node["address"], session.run))
         yield await stack.enter_async_context(_logged_in(nodes, 8006, password, **settings))
@@ -148,7 +148,7 @@ async def _run_in(system, command, stdin):
         cwd=system.root / "root",
     )
     assert b"Traceback" not in done.stderr + done.stdout, (done.stderr + done.stdout).decode()
-    return ssh.Completed(done.returncode, done.stdout.decode(), done.stderr.decode())
+    return ssh_client.Completed(done.returncode, done.stdout.decode(), done.stderr.decode())
 
 
 @asynccontextmanager

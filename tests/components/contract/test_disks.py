@@ -12,7 +12,7 @@ from provd.proxmox.read.guests import (
     read_unmounted,
     read_volumes,
 )
-from provd.proxmox.read.machine import RUNNING_SYSTEM, describe_command, parse_description
+from provd.proxmox.read.node.machine import RUNNING_SYSTEM, describe_command, parse_description
 
 
 async def test_a_node_names_the_disk_of_its_system(pve):

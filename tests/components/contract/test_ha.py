@@ -2,9 +2,9 @@
 
 from components.contract.scratch import SIZE, until
 from provd.proxmox.commands.leave import ignore_command, maintenance_command, manage_command
-from provd.proxmox.read.fencing import Fencing, read_fencing
+from provd.proxmox.read.cluster.fencing import Fencing, read_fencing
+from provd.proxmox.read.cluster.survey import survey
 from provd.proxmox.read.guests import is_running
-from provd.proxmox.read.survey import survey
 from provd.updates.steps.fencing import ARM, DISARM
 
 

@@ -2,7 +2,7 @@
 
 from importlib.resources import files
 
-from provd.proxmox.read.survey import read_cluster
+from provd.proxmox.read.cluster.survey import read_cluster
 from provd.proxmox.ssh.shell import shell
 
 COUNT = files("provd.cluster.drain").joinpath("restart.sh").read_text() + 'other_votes "$@"'

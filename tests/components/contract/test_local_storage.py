@@ -1,7 +1,7 @@
 """The commands that give a node a storage, and that take one away from it."""
 
 from provd.domain.provisioning.local_storage import LocalStorage, addition, restriction
-from provd.proxmox.read.survey import read_storages
+from provd.proxmox.read.cluster.survey import read_storages
 
 
 async def test_a_storage_is_added_extended_and_restricted(pve, scratch):

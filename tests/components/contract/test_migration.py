@@ -3,7 +3,7 @@
 from components.contract.scratch import SIZE
 from provd.proxmox.commands.leave import migrate_command
 from provd.proxmox.read.guests import is_running
-from provd.proxmox.read.migrations import read_migrations
+from provd.proxmox.read.placement.migrations import read_migrations
 
 
 async def test_local_disks_move_and_overwrite_no_volume_of_the_same_name(pve, scratch):

@@ -10,7 +10,7 @@ from components.contract.scratch import SIZE
 from provd.cluster.rescued_guests.commands import read_usb
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.backups import read_bound_jobs, read_content, read_contents
-from provd.proxmox.read.resources import read_free_space, read_offers
+from provd.proxmox.read.placement.resources import read_free_space, read_offers
 
 
 async def test_one_node_tells_the_cores_storages_and_mappings_of_another(pve, scratch):

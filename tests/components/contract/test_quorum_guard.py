@@ -10,7 +10,7 @@ from components.contract.scratch import until
 from provd.cluster.quorum_guard import guard_command, release_command
 from provd.domain.cluster.quorum import RESET_VOTES
 from provd.proxmox.commands.leave import expected_command, stop_corosync_command
-from provd.proxmox.read.fencing import Fencing, read_fencing
+from provd.proxmox.read.cluster.fencing import Fencing, read_fencing
 from provd.proxmox.ssh.shell import shell
 from provd.updates.steps.fencing import ARM, DISARM
 

@@ -6,9 +6,9 @@ import pytest
 
 from components.contract.scratch import until
 from provd.proxmox.commands.leave import maintenance_command
-from provd.proxmox.read.fencing import Fencing, read_fencing
-from provd.proxmox.read.migrations import Answers, migrations_command, parse_migrations
-from provd.proxmox.read.survey import read_ha_services
+from provd.proxmox.read.cluster.fencing import Fencing, read_fencing
+from provd.proxmox.read.cluster.survey import read_ha_services
+from provd.proxmox.read.placement.migrations import Answers, migrations_command, parse_migrations
 
 
 async def test_containers_have_preconditions_since_release_9(each_release, pve, scratch):

@@ -4,8 +4,8 @@ from components.contract.backends import ROOT
 from components.contract.scratch import SIZE, until
 from provd.cluster.guests.move_config import take_over_command
 from provd.proxmox.commands.leave import migrate_command
+from provd.proxmox.read.cluster.survey import survey
 from provd.proxmox.read.guests import is_running, read_replicas, read_volumes
-from provd.proxmox.read.survey import survey
 
 
 async def jobs(pve, scratch):

@@ -2,7 +2,7 @@
 
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.credentials import commands
-from provd.proxmox.read.survey import survey
+from provd.proxmox.read.cluster.survey import survey
 
 
 async def test_a_ticket_from_the_shell_reads_the_cluster_and_changes_nothing(pve, scratch):

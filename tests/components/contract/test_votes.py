@@ -12,8 +12,8 @@ from provd.monitoring.health import pools
 from provd.monitoring.health.qdevice import parse_qdevice
 from provd.proxmox.commands.join import change_votes_command
 from provd.proxmox.commands.leave import expected_command, stop_corosync_command
-from provd.proxmox.read.fencing import Fencing, read_fencing
-from provd.proxmox.read.survey import survey
+from provd.proxmox.read.cluster.fencing import Fencing, read_fencing
+from provd.proxmox.read.cluster.survey import survey
 from provd.recovery.replace.corosync_key import reload_command
 from provd.updates.steps.fencing import ARM, DISARM
 

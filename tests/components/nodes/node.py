@@ -16,7 +16,7 @@ from components.nodes import internet
 from components.nodes.image import image
 from components.service.container import ENVIRONMENT, Container, run, writable
 from provd.domain.errors import SshFailed
-from provd.system.ssh import OUTPUT_LIMIT, Completed
+from provd.system.ssh.ssh_client import OUTPUT_LIMIT, Completed
 from support.namespaces import obstacle
 from support.timeouts import TIMEOUT
 

@@ -7,7 +7,7 @@ from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.profile import NO_PROFILE, Profile, Repositories
 from provd.domain.provisioning.restore import Restore
 from provd.host_os import scripts
-from provd.host_os.config_backup.collect import Detail, read_settings
+from provd.host_os.config_backup.read.collect import Detail, read_settings
 from provd.host_os.restore import actions, compare
 from provd.host_os.restore.data_disks import import_data_disks
 from provd.host_os.restore.plan import RestorePlan

@@ -12,7 +12,7 @@ from provd.config.provisioning import ProxmoxSection
 from provd.domain.checks import Check, Result
 from provd.domain.cluster.cluster import Certificate, Cluster, HaService, Survey
 from provd.domain.errors import HostKeyMismatch, SshFailed
-from provd.system.ssh import AuthRefused
+from provd.system.ssh.ssh_client import AuthRefused
 
 OTHER = ":".join(["BB"] * 32)
 SECTION = ProxmoxSection(existing_node=ip_address("10.0.0.1"), join_fingerprint=PIN)

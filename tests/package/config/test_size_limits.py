@@ -9,7 +9,7 @@ from provd.cli.offline import restore_backup
 from provd.config.provisioning import read_credential
 from provd.config.yaml_file import Document
 from provd.domain.errors import BadImage, ConfigError, StoreError
-from provd.system.certificate import server_context
+from provd.system.http.certificate import server_context
 from provd.system.keys import read_master_key
 from support.example_config import EXAMPLES
 

@@ -22,7 +22,7 @@ from provd.domain.provisioning.profile import Profile
 from provd.domain.text.input_parser import InputErrors, new_parser, parse, show_path
 from provd.host_os.network import set_up_network
 from provd.store.host_options import PARSER
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.debian_packages import files_of
 from support.fake_root import FakeRoot
 from support.namespaces import Namespace, bridge, namespaces, needs_namespaces, plug

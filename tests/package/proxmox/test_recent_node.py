@@ -10,7 +10,7 @@ from package.proxmox.traffic import counting
 from provd.domain.text.secrets import Secret
 from provd.proxmox import connection
 from provd.proxmox.api.client import HA_STATUS, LoginRefused
-from provd.proxmox.read.survey import read_ha_services
+from provd.proxmox.read.cluster.survey import read_ha_services
 
 
 @pytest.fixture

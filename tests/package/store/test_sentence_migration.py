@@ -12,7 +12,7 @@ from provd.domain.baremetal.identity import Identity
 from provd.domain.disks.contents import CEPH, LUKS, LVM, NOTHING, RUNNING_SYSTEM, ZFS, Content
 from provd.domain.disks.kept import NewSystem
 from provd.domain.updates.versions import Lag
-from provd.proxmox.read.machine import Machine
+from provd.proxmox.read.node.machine import Machine
 from provd.store import hosts, unfinished_steps
 from provd.store.admin import self_backup
 from provd.store.database import migrate, migrations, now, timestamp

@@ -8,7 +8,7 @@ import trio
 
 from deploy.lab.cluster.api.https_server import serve_api
 from deploy.lab.cluster.cluster import Cluster
-from provd.system.http_client import HTTPError, open_client
+from provd.system.http.http_client import HTTPError, open_client
 
 
 async def test_the_api_answers_after_an_outage_that_no_poll_has_seen(tmp_path, nursery):

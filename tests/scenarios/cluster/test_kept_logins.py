@@ -11,7 +11,7 @@ from provd.domain.errors import HostKeyMismatch
 from provd.proxmox.ssh import kept_login
 from provd.store.cluster import nodes
 from provd.system.keys import KeyPair
-from provd.system.ssh import AuthRefused
+from provd.system.ssh.ssh_client import AuthRefused
 from support.timeouts import TIMEOUT
 
 pytestmark = pytest.mark.real

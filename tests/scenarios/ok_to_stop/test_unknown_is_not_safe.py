@@ -13,9 +13,9 @@ from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.provisioning.rebuild.start import RebuildRequest
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import NodeRefused
-from provd.proxmox.read.machine import describe_command
-from provd.proxmox.read.risks import risks_command
-from provd.system.ssh import Completed
+from provd.proxmox.read.node.machine import describe_command
+from provd.proxmox.read.node.risks import risks_command
+from provd.system.ssh.ssh_client import Completed
 from provd.wiring import open_parts
 from scenarios.cluster.clusters import cluster_with
 from support.simulator.ssh import SimulatedSession

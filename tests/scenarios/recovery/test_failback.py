@@ -17,7 +17,7 @@ from provd.proxmox.read.guests import read_guests
 from provd.store import unfinished_steps
 from provd.store.database import now
 from provd.store.recovery import failback
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from scenarios.cluster.clusters import cluster_with
 from scenarios.recovery.faulty_programs import held
 from scenarios.recovery.guest_tasks import guest

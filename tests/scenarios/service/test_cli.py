@@ -15,7 +15,7 @@ import yaml
 
 from deploy.lab.homelab import CLUSTER_PASSWORD, ROOT_PASSWORD_HASH, Lab, free_port, prepare
 from provd import __version__
-from provd.system import http_client
+from provd.system.http import http_client
 from support.daemon.command import Ended, provd, provd_as
 from support.daemon.world import Json, World
 from support.timeouts import TIMEOUT

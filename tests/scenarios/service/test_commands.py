@@ -17,7 +17,7 @@ import trio
 from deploy.lab.homelab import free_port
 from package.baremetal.images.iso_maker import make_iso
 from provd.domain.lifecycle import State
-from provd.system.local_socket import NAME
+from provd.system.http.local_socket import NAME
 from support.daemon.command import Ended, provd, provd_as
 from support.daemon.forked import start_provd
 from support.daemon.live_image import IMAGE

@@ -7,7 +7,7 @@ import stat
 import httpx
 import pytest
 
-from provd.system.local_socket import NAME
+from provd.system.http.local_socket import NAME
 from support.daemon.world import World
 from support.timeouts import TIMEOUT
 

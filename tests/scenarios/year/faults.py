@@ -7,7 +7,7 @@ from deploy.lab.machine.packages import OFFER, lose_subscription
 from provd.admin.self_backup.nodes import DIRECTORY
 from provd.monitoring.health import pools
 from provd.provisioning.rebuild.steps.restore import COMPARE
-from provd.proxmox.read.machine import describe_command
+from provd.proxmox.read.node.machine import describe_command
 from provd.store import unfinished_steps
 from provd.store.host_os import config_backup
 from scenarios.year.oracle import COPIES, NODE, POOLS, SETTINGS, UPDATES, Gap

@@ -15,8 +15,8 @@ from deploy.lab import homelab
 from deploy.lab.machine.boot.firmware import DISK
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machines import ALL_NODES
-from provd.host_os.config_backup import trees
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage import trees
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.store import operations
 from provd.store.database import now
 from provd.store.host_os import archives

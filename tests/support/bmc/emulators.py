@@ -15,7 +15,7 @@ from attrs import frozen
 
 from deploy.lab.homelab import free_port
 from deploy.lab.vm_lab import processes
-from provd.system.certificate import own_certificate
+from provd.system.http.certificate import own_certificate
 from support.bmc.chassis import Chassis, Machine, open_chassis
 from support.timeouts import TIMEOUT
 

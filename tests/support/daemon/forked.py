@@ -34,7 +34,7 @@ _context.set_forkserver_preload(
         "provd.cli.commands",
         "provd.cli.wait",
         "provd.cli.hosts.hosts",
-        "provd.system.command_http",
+        "provd.system.http.command_http",
         # A process with `before` imports the module of its test.
         "deploy.lab.homelab",
         "pytest",

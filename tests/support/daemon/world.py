@@ -39,7 +39,7 @@ from deploy.lab.runtime import SIMULATOR, true_time
 from provd.domain.activity import Event
 from provd.domain.lifecycle import State
 from provd.store.database import open_store
-from provd.system.certificate import FILE_NAME, own_certificate
+from provd.system.http.certificate import FILE_NAME, own_certificate
 from support.daemon.forked import ForkedProcess, start_provd
 from support.daemon.live_image import import_live_image
 from support.invariants.judge import Judge

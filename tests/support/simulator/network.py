@@ -8,7 +8,7 @@ import httpx
 import trio
 
 from deploy.lab.cluster.node.served_certificate import fingerprint_of
-from provd.system import http_client
+from provd.system.http import http_client
 
 REQUEST_SECONDS = 0.004
 

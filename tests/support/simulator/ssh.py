@@ -12,7 +12,7 @@ import trio
 from deploy.lab.machine.processes import kill_tree
 from deploy.lab.machine.ssh import sshd
 from provd.domain.errors import SshFailed
-from provd.system.ssh_session import OUTPUT_LIMIT, Completed, HostKey, Session
+from provd.system.ssh.ssh_session import OUTPUT_LIMIT, Completed, HostKey, Session
 
 LOGIN_SECONDS = 0.05
 ROUND_TRIP_SECONDS = 0.02

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from attrs import field, frozen
 
 from provd.domain.text.untrusted_json import one_line
-from provd.host_os.config_backup.tar import Entry, Files
+from provd.host_os.config_backup.storage.tar import Entry, Files
 from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 

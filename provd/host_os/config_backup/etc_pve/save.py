@@ -6,7 +6,7 @@ from importlib.resources import files
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup import transfer
 from provd.host_os.config_backup.saved_system import SystemFiles, listing
-from provd.host_os.config_backup.tar import Files
+from provd.host_os.config_backup.storage.tar import Files
 from provd.host_os.restore.preview import shown
 from provd.host_os.scripts import Run
 

@@ -6,7 +6,7 @@ from importlib.resources import files
 from provd.domain.errors import ProfileFailed
 from provd.host_os.config_backup import transfer
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import encode
+from provd.host_os.config_backup.storage.tar import encode
 from provd.host_os.restore.apt.packages import (
     PINNED_KERNEL,
     InstalledPackage,

@@ -6,8 +6,8 @@ from importlib.resources import files
 
 from attrs import frozen
 
+from provd.host_os.config_backup.read.unpackaged_files import FileKind, stock
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.unpackaged_files import FileKind, stock
 from provd.host_os.scripts import Run, run_script
 
 LOADER = files(__package__).joinpath("loader.sh").read_text()

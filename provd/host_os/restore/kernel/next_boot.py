@@ -8,10 +8,10 @@ from attrs import evolve, frozen
 
 from provd.domain.errors import ProfileFailed
 from provd.host_os.config_backup import paths, transfer
-from provd.host_os.config_backup.collect import Detail, read_settings
 from provd.host_os.config_backup.paths import FileTopic
+from provd.host_os.config_backup.read.collect import Detail, read_settings
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Files, encode
+from provd.host_os.config_backup.storage.tar import Files, encode
 from provd.host_os.restore import network
 from provd.host_os.restore.kernel import drivers
 from provd.host_os.restore.plan import OLD_SUFFIX

@@ -10,13 +10,13 @@ from provd.domain.errors import HostKeyMismatch, ProfileFailed, SshFailed
 from provd.domain.hosts import IPAddress, StaticAddress
 from provd.host_os.config_backup import transfer
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry, encode
+from provd.host_os.config_backup.storage.tar import Entry, encode
 from provd.host_os.network import ATTEMPT_SECONDS, TRIAL_SECONDS, try_network
 from provd.host_os.restore import interfaces, network
 from provd.host_os.scripts import Run
 from provd.proxmox.ssh.host import RECONNECT_SECONDS, HostSsh
 from provd.system.polling import Pauses
-from provd.system.ssh import AuthRefused, Completed, connect
+from provd.system.ssh.ssh_client import AuthRefused, Completed, connect
 
 COMMAND_SECONDS = 60.0
 """The time limit for a command, because its reply is lost if the address changes first."""

@@ -5,10 +5,10 @@ from collections.abc import Collection, Mapping, Sequence
 from itertools import chain, count
 
 from provd.host_os.config_backup import paths
-from provd.host_os.config_backup.collect import Detail, read_settings
 from provd.host_os.config_backup.paths import FileTopic
+from provd.host_os.config_backup.read.collect import Detail, read_settings
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore import actions, network
 from provd.host_os.restore.nics import PhysicalNic, read_nics
 from provd.host_os.restore.plan import RestorePlan

@@ -14,8 +14,8 @@ from provd.domain.hosts import Host
 from provd.domain.provisioning.layout import Layout
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
-from provd.host_os.config_backup.diff_versions import machine_of
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.browse.diff_versions import machine_of
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network
 from provd.host_os.restore.address import choose_address

@@ -10,8 +10,8 @@ from provd.domain.provisioning.profile import Repositories
 from provd.domain.text.wording import listed
 from provd.host_os.ceph.osds import RELEASES
 from provd.provisioning.preflight.facts import RebuildFacts
-from provd.proxmox.read.machine import CEPH
-from provd.proxmox.read.risks import Risks
+from provd.proxmox.read.node.machine import CEPH
+from provd.proxmox.read.node.risks import Risks
 
 
 def runs_ceph(facts: RebuildFacts) -> bool:

@@ -6,8 +6,8 @@ from provd.domain.failures import NoAnswer
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import listed
 from provd.provisioning.preflight.facts import RebuildFacts
-from provd.proxmox.read.machine import RUNNING_SYSTEM
-from provd.proxmox.read.risks import Risks
+from provd.proxmox.read.node.machine import RUNNING_SYSTEM
+from provd.proxmox.read.node.risks import Risks
 
 
 def system(facts: RebuildFacts) -> Check | None:

@@ -9,8 +9,8 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.text.wording import duration, listed
 from provd.provisioning.preflight.facts import RebuildFacts
+from provd.proxmox.read.node.services import of_provd
 from provd.proxmox.read.own_guest import NAME_IT
-from provd.proxmox.read.services import of_provd
 from provd.store import run_marker
 
 

@@ -2,7 +2,7 @@
 
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.provisioning.preflight.facts import RebuildFacts
-from provd.proxmox.read.firmware import FirmwareState
+from provd.proxmox.read.node.firmware import FirmwareState
 
 NAME = "secure boot"
 

@@ -10,7 +10,7 @@ from provd.domain.provisioning.local_storage import (
     addition,
     restriction,
 )
-from provd.host_os.config_backup.diff_versions import machine_of
+from provd.host_os.config_backup.browse.diff_versions import machine_of
 from provd.provisioning.preflight.facts import RebuildFacts
 
 

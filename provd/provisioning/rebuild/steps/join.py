@@ -40,7 +40,7 @@ from provd.store import activity, operations, steps, unfinished_steps
 from provd.store.baremetal import identities
 from provd.store.database import Db, now
 from provd.store.recovery import move, replace
-from provd.system.ssh import AuthRefused
+from provd.system.ssh.ssh_client import AuthRefused
 
 JOIN_TIME = timedelta(hours=4)
 """The last part of the temporary SSH key's lifetime, which is reserved for the join.

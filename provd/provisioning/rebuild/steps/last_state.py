@@ -8,11 +8,11 @@ from provd.cluster.last_node.facts import open_cluster_files
 from provd.domain.activity import Event
 from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB
 from provd.domain.errors import ProfileFailed, SshFailed
-from provd.host_os.config_backup.collect import READ_SECONDS
 from provd.host_os.config_backup.daily import read_running_node
 from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
 from provd.host_os.config_backup.etc_pve.save import cluster_changes, with_cluster_files
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.collect import READ_SECONDS
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.operations.context import Context
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup

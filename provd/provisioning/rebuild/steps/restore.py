@@ -10,7 +10,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import Incomplete, ProfileFailed
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.collect import READ_SECONDS, Detail, read_settings
+from provd.host_os.config_backup.read.collect import READ_SECONDS, Detail, read_settings
 from provd.host_os.profile import steps as profile_steps
 from provd.host_os.profile.apply import run_profile_steps
 from provd.host_os.restore import actions

@@ -16,7 +16,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, ProfileFailed
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.network import check_network
 from provd.host_os.next_boot.checks import check_next_boot
 from provd.host_os.next_boot.facts import read_next_boot

@@ -22,7 +22,7 @@ from provd.store import activity, operations, steps
 from provd.store.cluster import rejoins
 from provd.store.database import Db, now
 from provd.store.host_changes import Change
-from provd.system.ssh import AuthRefused
+from provd.system.ssh.ssh_client import AuthRefused
 
 
 async def _remove(context: Context) -> None:

@@ -13,7 +13,7 @@ from package.baremetal.installer.first_boot_node import node as node
 from provd.domain.provisioning.first_network import FirstNetwork
 from provd.domain.provisioning.network import BondMode
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore import network
 from provd.host_os.restore.interfaces import MAIN
 

@@ -12,7 +12,7 @@ from provd.baremetal.power import programs
 from provd.domain.baremetal.power import HttpCalls, PowerAction, PowerFailed, PowerState, expand
 from provd.store.baremetal import power
 from provd.store.database import now
-from provd.system.http_client import HTTPError, describe_failure, open_client
+from provd.system.http.http_client import HTTPError, describe_failure, open_client
 from support.bmc import chassis_control
 from support.bmc.amt import Amt
 from support.bmc.chassis import Chassis, open_chassis

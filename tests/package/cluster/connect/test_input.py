@@ -9,7 +9,7 @@ from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api.client import Ticket
-from provd.proxmox.read.management_nic import find_management_nic
+from provd.proxmox.read.node.management_nic import find_management_nic
 
 
 @pytest.mark.parametrize(

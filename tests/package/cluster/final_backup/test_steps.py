@@ -19,12 +19,12 @@ from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
-from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.read.read_node import SystemReader
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.provisioning.rebuild.steps import last_state
-from provd.proxmox.read import resources
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StoredGuest
+from provd.proxmox.read.placement import resources
 from provd.store import hosts, operations
 from provd.store.database import now
 from provd.store.guests import final_backup

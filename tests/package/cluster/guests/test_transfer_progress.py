@@ -13,7 +13,7 @@ from provd.cluster.guests.transfer_progress import (
     wait_until_stalled,
 )
 from provd.domain.errors import SshFailed
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.fake_root import FakeRoot
 
 WORKER = "echo; read _; head -c 40000000 /dev/zero >/dev/null; echo; read _"

@@ -8,7 +8,7 @@ from provd.cluster.last_node.facts import LastNode, check_others_off
 from provd.domain.checks import Result
 from provd.domain.recovery.last_node import Revival
 from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 
 LAST = LastNode(
     files=ClusterFiles({"corosync.conf": Entry.of("cluster_name: lab\nname: pve1\nname: pve2\n")}),

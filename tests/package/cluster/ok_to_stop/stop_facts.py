@@ -14,8 +14,8 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, Content
 from provd.domain.guests.migration import Capacity, Migration, Migrations
 from provd.domain.operations import Guests
+from provd.proxmox.read.cluster.survey_parse import parse_storages
 from provd.proxmox.read.guest_config import GuestConfig
-from provd.proxmox.read.survey_parse import parse_storages
 from support.fake_root import FakeRoot
 
 DISKS = tuple(Disk(device=f"/dev/sd{letter}", serial=f"SERIAL{letter}") for letter in "abcd")

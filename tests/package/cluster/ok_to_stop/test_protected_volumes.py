@@ -20,7 +20,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.guests.migration import Affinity
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.recovery.failback import OldVolume
-from provd.proxmox.read.affinity import AffinityRow, StatusRow, affinities
+from provd.proxmox.read.placement.affinity import AffinityRow, StatusRow, affinities
 from provd.store import hosts, unfinished_steps
 from provd.store.database import now
 

@@ -12,7 +12,7 @@ from provd.cluster.ok_to_stop.replies import parse_votes, votes_command
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain.cluster.quorum import RequiredVotes
 from provd.domain.errors import ClusterFailed
-from provd.proxmox.read.fencing import Fencing
+from provd.proxmox.read.cluster.fencing import Fencing
 
 
 @pytest.mark.parametrize("stop_request", [SHUTS_DOWN, evolve(SHUTS_DOWN, is_due=True), REBUILD])

@@ -8,7 +8,7 @@ from provd.cluster.old_volumes.undo_files import UndoFile, UndoFiles
 from provd.domain.recovery.paused_replication import PausedJob, PausedReplication
 from provd.store.cluster import paused_replication
 from provd.store.host_changes import Change
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 JOB = PausedJob(id="100-0", target="pve3", was_enabled=True, is_removed=True)
 PAUSED = PausedReplication(vmid=100, settings={"smbios1": "uuid=1"}, nodes=("pve1", "pve3"), jobs=(JOB,))

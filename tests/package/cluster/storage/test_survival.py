@@ -18,14 +18,14 @@ from provd.domain.guests.infrastructure_guests import (
     KnownGuest,
     Service,
 )
-from provd.host_os.config_backup.diff_versions import with_machine
+from provd.host_os.config_backup.browse.diff_versions import with_machine
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.proxmox.api.responses import parse
+from provd.proxmox.read.cluster.survey_parse import StorageRow
 from provd.proxmox.read.guests import StorageDefinition
-from provd.proxmox.read.machine import Machine
-from provd.proxmox.read.migrations import PathRow
-from provd.proxmox.read.survey_parse import StorageRow
+from provd.proxmox.read.node.machine import Machine
+from provd.proxmox.read.placement.migrations import PathRow
 
 YES, NO, UNKNOWN, WITH_GUEST = Survival
 DISKS = tuple(Disk(device=f"/dev/sd{letter}", serial=f"SERIAL{letter}") for letter in "abcd")

@@ -15,7 +15,7 @@ from provd.domain.updates.packages import Package, Space, Updates
 from provd.host_os.apt import commands
 from provd.host_os.apt.checks import check_updates
 from provd.host_os.apt.replies import parse_log, parse_updates
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.timeouts import TIMEOUT
 
 GIB = 1 << 30

@@ -16,7 +16,7 @@ from provd.domain.updates.versions import Lag, is_older, lags, may_lack_machine,
 from provd.host_os.apt import commands, version_cap
 from provd.host_os.apt.checks import check_updates
 from provd.host_os.apt.replies import parse_updates
-from provd.proxmox.read.versions import installed_command, parse_installed
+from provd.proxmox.read.node.versions import installed_command, parse_installed
 from support.fake_root import FakeRoot
 
 needs_apt = pytest.mark.skipif(shutil.which("apt-get") is None, reason="needs apt")

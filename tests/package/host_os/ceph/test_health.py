@@ -7,7 +7,7 @@ import trio
 
 from provd.domain.errors import ProfileFailed
 from provd.host_os.ceph.health import STALL_SECONDS, read_status, until_healthy
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 
 def status(state="active+clean", degraded=0, muted=(), **checks):

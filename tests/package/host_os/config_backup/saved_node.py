@@ -12,7 +12,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
 from provd.host_os.config_backup.daily import DailyConfigBackups
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.recovery.replace.facts import ReplaceRequest
 from provd.store import operations
 from provd.store.database import now

@@ -12,23 +12,24 @@ import pytest
 import trio
 from attrs import evolve
 
-from package.system.ssh_server import eventually
-from package.system.ssh_server import sshd as sshd
+from package.system.ssh.ssh_server import eventually
+from package.system.ssh.ssh_server import sshd as sshd
 from package.web.page_lab import host_in
 from provd.domain.errors import ProfileFailed, StoreError
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
 from provd.host_os.config_backup import archives as module
-from provd.host_os.config_backup import covered, transfer, unpackaged_files
-from provd.host_os.config_backup.cleanup import SavedFilesCleanup, confirmed_time
+from provd.host_os.config_backup import transfer
+from provd.host_os.config_backup.read import covered, unpackaged_files
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.spool import CHUNK
+from provd.host_os.config_backup.storage.cleanup import SavedFilesCleanup, confirmed_time
+from provd.host_os.config_backup.storage.spool import CHUNK
 from provd.host_os.restore.coverage import Selection
 from provd.proxmox.ssh.shell import shell
 from provd.store import hosts, operations
 from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.database import now, open_store
-from provd.system.paramiko_session import ParamikoSession
+from provd.system.ssh.paramiko_session import ParamikoSession
 
 LARGE = random.Random(1).randbytes(9 * CHUNK)
 EMPTY = CHUNK // 4
@@ -265,7 +266,7 @@ async def test_only_a_time_that_the_cluster_confirms_ends_an_archive(
     cluster_node.put("a", b"text")
     await cluster_node.take("a")
     times = (now() + timedelta(weeks=week) for week in weeks)
-    monkeypatch.setattr("provd.host_os.config_backup.cleanup.now", lambda: next(times))
+    monkeypatch.setattr("provd.host_os.config_backup.storage.cleanup.now", lambda: next(times))
     await cluster_node.archives.clean(
         cluster_node.parts.store, await confirmed_time(AsyncMock(return_value=doubt))
     )

@@ -14,7 +14,7 @@ from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB, OUTDATED_AFTER
 from provd.domain.errors import Conflict, SshFailed
 from provd.domain.health import Contact, NodeState, Reading
 from provd.domain.lifecycle import State
-from provd.host_os.config_backup.spool import CHUNK
+from provd.host_os.config_backup.storage.spool import CHUNK
 from provd.monitoring.health import nodes
 from provd.recovery.replace import checks
 from provd.recovery.replace.facts import ReplaceRequest

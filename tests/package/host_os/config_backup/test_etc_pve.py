@@ -22,7 +22,7 @@ from provd.host_os.config_backup.etc_pve.save import (
 )
 from provd.host_os.config_backup.paths import FileTopic, topic_of
 from provd.host_os.config_backup.saved_system import SystemFiles, listing
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.proxmox.ssh.shell import shell
 from support.fake_root import FakeRoot
 

@@ -8,7 +8,7 @@ from deploy.lab.machine.kernels import NEW_KERNEL as NEW
 from provd.domain.errors import ClusterFailed
 from provd.host_os.next_boot.checks import check_next_boot
 from provd.host_os.next_boot.facts import parse_next_boot, read_next_boot
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 MODULES = f"usr/lib/modules/{NEW}"
 ESP = f"dev/disk/by-uuid/{kernels.PARTITION}"

@@ -14,7 +14,7 @@ from provd.cluster.drain.restart import Restart
 from provd.domain.errors import ClusterFailed
 from provd.host_os.apt import commands
 from provd.host_os.apt.replies import parse_updates
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from provd.updates.kernel_trial import SCRIPT, Trial, TrialState, arm, end, read_trial
 from support.namespaces import bridge, namespaces, obstacle, plug
 

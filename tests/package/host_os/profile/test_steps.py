@@ -11,7 +11,7 @@ from attrs import evolve
 from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.profile import Acme, Profile, ProfileStorage, Repositories, StorageContent
 from provd.host_os.profile.steps import steps_of
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.fake_root import FakeRoot
 
 KEYRING = "Signed-By: /usr/share/keyrings/proxmox-archive-keyring.gpg\n"

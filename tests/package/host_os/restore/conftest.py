@@ -5,9 +5,9 @@ import hashlib
 import pytest
 
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.collect import Detail, read_settings
+from provd.host_os.config_backup.read.collect import Detail, read_settings
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import pack, unpack
+from provd.host_os.config_backup.storage.tar import pack, unpack
 from provd.host_os.restore import actions
 from provd.host_os.restore.compare import differences
 from provd.host_os.restore.data_disks import import_data_disks

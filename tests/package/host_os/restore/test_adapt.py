@@ -14,7 +14,7 @@ from provd.host_os.restore.nics import PhysicalNic
 from provd.provisioning.manual_install.adapt.address import set_address
 from provd.provisioning.manual_install.adapt.nics import name_nics, other_names
 from provd.provisioning.manual_install.adapt.system import set_clock, set_name
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.install_plan import PLAN
 
 NODE = evolve(PLAN, hostname="pve3", domain="lab.example", timezone="Europe/Vienna", address=None)

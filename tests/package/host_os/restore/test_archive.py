@@ -11,9 +11,10 @@ import pytest
 from attrs import evolve
 
 from provd.domain.errors import ProfileFailed
-from provd.host_os.config_backup import spool, transfer
-from provd.host_os.config_backup import tar as archive
-from provd.host_os.config_backup.tar import Entry, pack, unpack
+from provd.host_os.config_backup import transfer
+from provd.host_os.config_backup.storage import spool
+from provd.host_os.config_backup.storage import tar as archive
+from provd.host_os.config_backup.storage.tar import Entry, pack, unpack
 
 
 @pytest.mark.parametrize(

@@ -8,10 +8,10 @@ import pytest
 
 from provd.domain.errors import ProfileFailed
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import unpack
+from provd.host_os.config_backup.storage.tar import unpack
 from provd.host_os.restore.data_disks import import_data_disks
 from provd.host_os.restore.mounts import mounts
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.archives import archive_of
 from support.fake_root import FakeRoot
 from support.namespaces import needs_namespaces

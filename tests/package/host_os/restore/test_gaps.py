@@ -3,7 +3,7 @@
 import pytest
 
 from provd.domain.errors import ProfileFailed
-from provd.host_os.config_backup.collect import read_settings
+from provd.host_os.config_backup.read.collect import read_settings
 from provd.host_os.restore.apt.packages import installed
 from provd.host_os.restore.mounts import mounted
 

@@ -9,8 +9,9 @@ import pytest
 from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.profile import Profile, Repositories
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup import transfer, unpackaged_files
-from provd.host_os.config_backup.collect import read_settings
+from provd.host_os.config_backup import transfer
+from provd.host_os.config_backup.read import unpackaged_files
+from provd.host_os.config_backup.read.collect import read_settings
 from provd.host_os.profile.steps import steps_of
 from provd.host_os.restore import actions, coverage, network
 from provd.host_os.restore.kernel import drivers

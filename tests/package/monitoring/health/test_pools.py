@@ -6,7 +6,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.health import QDevice, Vote
 from provd.monitoring.health.pools import COMMAND, parse_degraded
 from provd.monitoring.health.qdevice import parse_qdevice
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.fake_root import FakeRoot
 
 BTRFS = "sys/fs/btrfs/5e1f/devinfo"

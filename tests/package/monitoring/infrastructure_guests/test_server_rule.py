@@ -24,7 +24,7 @@ from provd.domain.guests.infrastructure_guests import (
 )
 from provd.monitoring.infrastructure_guests.probe import read_addresses, read_services
 from provd.monitoring.infrastructure_guests.recorder import merge_services
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.fake_root import FakeRoot
 
 STORAGES = [

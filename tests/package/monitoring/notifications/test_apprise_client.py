@@ -7,7 +7,7 @@ from provd.domain.errors import NotificationFailed
 from provd.domain.text.secrets import Secret
 from provd.monitoring.notifications.apprise_client import send
 from provd.monitoring.notifications.messages import TEST
-from provd.system.certificate import own_certificate, server_context
+from provd.system.http.certificate import own_certificate, server_context
 
 
 async def test_sends_only_to_servers_that_the_system_trusts(tmp_path, monkeypatch):

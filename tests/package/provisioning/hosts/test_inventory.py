@@ -23,7 +23,7 @@ from provd.domain.errors import InventoryFailed
 from provd.domain.text.secrets import Secret
 from provd.provisioning.hosts.inventory import Registration, RegistrationFailed, register, unregister
 from provd.store.retry import retry_delay
-from provd.system.http_client import open_client
+from provd.system.http.http_client import open_client
 from support.timeouts import TIMEOUT
 
 CONTRACT = Path(__file__).parents[4] / "deploy" / "inventory-openapi.yaml"

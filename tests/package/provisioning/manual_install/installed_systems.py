@@ -12,10 +12,10 @@ from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import Identity
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.provisioning.layout import Layout
-from provd.host_os.config_backup.diff_versions import with_machine
+from provd.host_os.config_backup.browse.diff_versions import with_machine
 from provd.provisioning.manual_install.system import InstalledSystem
 from provd.provisioning.manual_install.target import ManualInstallReader
-from provd.proxmox.read.machine import Machine
+from provd.proxmox.read.node.machine import Machine
 
 FRESH = InstalledSystem(
     name="pve",

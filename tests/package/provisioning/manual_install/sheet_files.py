@@ -5,7 +5,7 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.identity import Identity
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.provisioning.layout import Layout
-from provd.proxmox.read.machine import Machine
+from provd.proxmox.read.node.machine import Machine
 from provd.store.json_columns import to_json
 
 SYSTEM = Disk(device="/dev/nvme0n1", model="Samsung 980", serial="SYS1", size=500_107_862_016)

@@ -24,9 +24,9 @@ from provd.domain.guests.condition import GuestCondition, Place
 from provd.domain.guests.infrastructure_guests import InfrastructureRole
 from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.provisioning.layout import Layout
-from provd.host_os.config_backup.diff_versions import with_machine
+from provd.host_os.config_backup.browse.diff_versions import with_machine
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.provisioning.manual_install import checks, installer_choices, steps
 from provd.provisioning.manual_install.releases import Releases
 from provd.provisioning.manual_install.system import read_system
@@ -35,7 +35,7 @@ from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.preflight.run import run_checks
 from provd.recovery.replace import guest_checks
 from provd.recovery.replace.checks import data_disks
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.fake_root import FakeRoot
 
 

@@ -11,7 +11,7 @@ from package.provisioning.preflight.rebuild_facts import GOOD, with_facts
 from package.web.page_lab import EVIL, get
 from provd.cli.provisioning.manual_install import print_sheet
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore import network
 from provd.provisioning.manual_install.sheet.console import FILE, console_commands, network_advice
 from provd.provisioning.preflight.run import run_checks

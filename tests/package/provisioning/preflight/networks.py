@@ -6,7 +6,7 @@ from package.provisioning.preflight.rebuild_facts import GOOD, MAC, STATIC, opti
 from provd.domain.provisioning.profile import NO_PROFILE
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore.plan import RestorePlan
 from provd.provisioning.preflight.fact_groups import Restoration
 

@@ -41,7 +41,7 @@ from provd.provisioning.preflight.fact_groups import (
 )
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import run_checks
-from provd.proxmox.read.machine import RUNNING_SYSTEM
+from provd.proxmox.read.node.machine import RUNNING_SYSTEM
 from support.install_plan import PLAN
 
 NOW = datetime(2026, 11, 22, 12, tzinfo=UTC)

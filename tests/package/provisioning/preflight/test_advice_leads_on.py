@@ -8,7 +8,7 @@ from attrs import evolve
 
 from package.provisioning.preflight.advised_lab import REPLACEMENT, Lab
 from provd.cluster.ok_to_stop.facts import Purpose
-from provd.proxmox.read.fencing import Fencing
+from provd.proxmox.read.cluster.fencing import Fencing
 
 OWNER = "The rest is work on hardware, or outside of this operation."
 PVE2 = frozenset({"pve2"})

@@ -75,7 +75,7 @@ from provd.provisioning.preflight.fact_groups import (
 )
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
-from provd.proxmox.read.machine import CEPH, RUNNING_SYSTEM
+from provd.proxmox.read.node.machine import CEPH, RUNNING_SYSTEM
 from support.install_plan import PLAN
 
 NEWCOMER = evolve(GOOD, survey=evolve(SURVEY, cluster=cluster(2)))

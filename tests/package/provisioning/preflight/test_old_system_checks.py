@@ -16,12 +16,12 @@ from provd.domain.failures import NoAnswer
 from provd.domain.provisioning.profile import Profile, Repositories
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore.plan import RestorePlan
 from provd.provisioning.preflight.checks import old_system
 from provd.provisioning.preflight.fact_groups import Restoration
-from provd.proxmox.read.machine import CEPH
-from provd.proxmox.read.risks import Risks, parse_risks, risks_command
+from provd.proxmox.read.node.machine import CEPH
+from provd.proxmox.read.node.risks import Risks, parse_risks, risks_command
 from support.fake_root import FakeRoot
 
 READ = with_facts(GOOD, machine=Identity(links=HARDWARE.links), contents=CONTENTS, risks=Risks())

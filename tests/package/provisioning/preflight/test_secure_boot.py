@@ -6,7 +6,7 @@ from attrs import evolve
 from package.provisioning.preflight.read_nodes import read
 from package.provisioning.preflight.rebuild_facts import BLOCKED, GOOD, NO_KEY, OK, UNKNOWN, WARNING, found
 from provd.provisioning.preflight.secure_boot_facts import SecureBootFacts
-from provd.proxmox.read.firmware import FirmwareState
+from provd.proxmox.read.node.firmware import FirmwareState
 
 NEW = evolve(GOOD, survey=None)
 ON = FirmwareState.SECURE_BOOT

@@ -17,7 +17,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
 from provd.provisioning.rebuild.steps import set_up
 from provd.store import operations
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from provd.wiring import open_parts
 
 

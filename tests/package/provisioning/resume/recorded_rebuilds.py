@@ -13,7 +13,7 @@ from provd.domain.operations import Departure, OperationOptions
 from provd.domain.steps import StepRow
 from provd.operations.context import Context
 from provd.proxmox.admin import ClusterAdmin
-from provd.proxmox.read.node_machines import NodeMachines
+from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.store import operations, steps
 from provd.store.cluster import departures
 from provd.store.database import now

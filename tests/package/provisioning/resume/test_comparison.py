@@ -23,7 +23,7 @@ from provd.store import operations, steps
 from provd.store.cluster import safeguards
 from provd.store.database import now
 from provd.store.host_os import config_backup
-from provd.system.ssh import AuthRefused
+from provd.system.ssh.ssh_client import AuthRefused
 
 DEAD = ClusterFailed("no route")
 

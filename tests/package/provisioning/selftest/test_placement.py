@@ -14,8 +14,8 @@ from provd.domain.failures import NoAnswer
 from provd.host_os.apt.replies import named_facts
 from provd.provisioning.selftest.node import StorageSpace, offer_command, parse_offer
 from provd.provisioning.selftest.placement import CandidateNode, VmNeeds, best_placement, place_on
-from provd.proxmox.read.firmware import FirmwareState
-from provd.system.ssh import Completed
+from provd.proxmox.read.node.firmware import FirmwareState
+from provd.system.ssh.ssh_client import Completed
 
 GIB = 1 << 30
 NEEDS = VmNeeds(memory=8 * GIB, disks=32 * GIB, subnet=IPv4Network("192.0.2.0/24"))

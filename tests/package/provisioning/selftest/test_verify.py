@@ -7,7 +7,7 @@ from package.provisioning.selftest.selftest_machine import TEST, VM
 from provd.domain.activity import Event
 from provd.domain.provisioning.layout import Layout
 from provd.provisioning.selftest.verify import Installed, faults, proof_of, unread
-from provd.proxmox.read.firmware import FirmwareState
+from provd.proxmox.read.node.firmware import FirmwareState
 
 LAYOUT = Layout(filesystem="zfs", raid="raid1", disks=VM.system_disks(2)[::-1])
 RIGHT = Installed(firmware=FirmwareState.SECURE_BOOT, data_digest="same", layout=LAYOUT)

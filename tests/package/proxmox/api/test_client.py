@@ -29,7 +29,7 @@ from provd.proxmox.api.client import (
 )
 from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.api.responses import error_text, parse, read_response
-from provd.system.http_client import Response
+from provd.system.http.http_client import Response
 from support.timeouts import TIMEOUT
 
 PASSWORD = Secret("root's own password")

@@ -14,7 +14,7 @@ from project.lab.cluster_lab import EPHEMERAL, NEWCOMER, Lab, open_lab, put_gues
 from provd.domain.hosts import OperationId
 from provd.proxmox.api.client import CorosyncFiles
 from provd.proxmox.commands import join as commands
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.fake_root import FakeRoot
 from support.timeouts import TIMEOUT
 

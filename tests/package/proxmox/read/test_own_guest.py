@@ -8,8 +8,8 @@ from deploy.lab.cluster import Cluster
 from deploy.lab.cluster import state as simulated
 from package.proxmox.served_cluster import NET, PASSWORD, served_cluster
 from provd.proxmox.api.logins import ApiLogins
+from provd.proxmox.read.cluster.survey import read_guests
 from provd.proxmox.read.own_guest import OwnGuest
-from provd.proxmox.read.survey import read_guests
 from provd.system import own_machine
 
 OURS = "02:00:00:00:00:99"

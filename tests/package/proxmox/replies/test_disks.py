@@ -7,8 +7,8 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import LVM, ZFS, Content
 from provd.domain.disks.kept import NewSystem
 from provd.domain.disks.pool_member import PoolMember
-from provd.proxmox.read.layout import parse_layout
-from provd.proxmox.read.machine import (
+from provd.proxmox.read.node.layout import parse_layout
+from provd.proxmox.read.node.machine import (
     CEPH,
     RUNNING_SYSTEM,
     describe_command,

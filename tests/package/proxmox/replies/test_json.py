@@ -10,12 +10,12 @@ from provd.baremetal.installer.reports import parse_install_report, parse_live_i
 from provd.domain.errors import BadDocument, ClusterFailed, ProfileFailed
 from provd.host_os.ceph.health import read_status
 from provd.proxmox.api.client import parse_status
-from provd.proxmox.read import affinity, migrations
-from provd.proxmox.read import survey_parse as survey
-from provd.proxmox.read.fencing import Fencing, read_fencing
-from provd.proxmox.read.nics import read_nics
-from provd.proxmox.read.versions import read_versions
-from provd.system.ssh import Completed
+from provd.proxmox.read.cluster import survey_parse as survey
+from provd.proxmox.read.cluster.fencing import Fencing, read_fencing
+from provd.proxmox.read.node.nics import read_nics
+from provd.proxmox.read.node.versions import read_versions
+from provd.proxmox.read.placement import affinity, migrations
+from provd.system.ssh.ssh_client import Completed
 
 
 def with_gaps(row):

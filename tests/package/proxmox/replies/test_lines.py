@@ -20,11 +20,11 @@ from provd.monitoring.health.pools import parse_degraded
 from provd.provisioning.selftest.node import parse_offer
 from provd.proxmox.credentials.others import find_other_credentials
 from provd.proxmox.read import backups, guests
-from provd.proxmox.read.capacity import parse_capacity, read_capacities
-from provd.proxmox.read.risks import parse_risks
-from provd.proxmox.read.versions import installed_command, parse_installed
+from provd.proxmox.read.node.risks import parse_risks
+from provd.proxmox.read.node.versions import installed_command, parse_installed
+from provd.proxmox.read.placement.capacity import parse_capacity, read_capacities
 from provd.proxmox.ssh.certificate import parse_fingerprint
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.fake_root import FakeRoot
 
 BOOT = "running 6.1\nchoice 6.1 newest"

@@ -10,16 +10,16 @@ from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.wipe import DiskState, WipedDisk
 from provd.domain.errors import ProfileFailed
 from provd.domain.hosts import Mac
+from provd.host_os.config_backup.read.unpackaged_files import DiskFile, FileKind, stock
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.config_backup.transfer import fetch
-from provd.host_os.config_backup.unpackaged_files import DiskFile, FileKind, stock
 from provd.host_os.restore import coverage
 from provd.host_os.restore.kernel.drivers import drivers
 from provd.provisioning.callbacks.wipe_reports import _with_progress
-from provd.proxmox.read.management_nic import find_management_nic
+from provd.proxmox.read.node.management_nic import find_management_nic
 from provd.store.database import now
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 
 @pytest.mark.parametrize("text", ["", "9\n", "\nH4sI", "0\n", "3\nH4sI", "9\nH4s"])

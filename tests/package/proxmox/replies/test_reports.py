@@ -18,10 +18,10 @@ from provd.host_os.network import read_management
 from provd.host_os.profile.current_settings import read_current_settings
 from provd.provisioning.selftest.verify import parse_installed, unread
 from provd.proxmox.credentials.commands import parse_host_keys, parse_ticket, parse_token
-from provd.proxmox.read.nics import parse_ip_address
-from provd.proxmox.read.survey_parse import parse_ceph_nodes
+from provd.proxmox.read.cluster.survey_parse import parse_ceph_nodes
+from provd.proxmox.read.node.nics import parse_ip_address
 from provd.recovery.replace.corosync_key import uses_key
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from provd.updates.kernel_trial import read_trial
 from support.fake_root import FakeRoot
 

@@ -13,19 +13,19 @@ from provd.cluster.join import join
 from provd.domain.errors import ClusterFailed, JoinFailed, OutsideFailed
 from provd.host_os.config_backup import transfer
 from provd.host_os.config_backup.daily import read_running_node
+from provd.host_os.config_backup.read.unpackaged_files import read_disk_files
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.unpackaged_files import read_disk_files
 from provd.host_os.restore.kernel import drivers
 from provd.provisioning.hosts.import_nodes import NodeImporter
 from provd.provisioning.preflight.install_facts import InstallFactsReader
 from provd.provisioning.rebuild.steps import set_up
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands.leave import clean_up_command
-from provd.proxmox.read.machine import parse_machine
-from provd.proxmox.read.migrations import read_migrations
+from provd.proxmox.read.node.machine import parse_machine
+from provd.proxmox.read.placement.migrations import read_migrations
 from provd.proxmox.ssh import key_removal
 from provd.recovery.replace import steps
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.fake_root import FakeRoot
 
 KILLED = Completed(137, "", "Killed")

@@ -7,7 +7,7 @@ from attrs import Factory, define
 from provd.domain.errors import SshFailed
 from provd.proxmox.ssh.kept_login import IDLE_SECONDS, RESPONSE_SECONDS, REUSE_SECONDS, KeptLogins
 from provd.system.keys import KeyPair
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 LOGIN = 0.25
 COMMAND = 2

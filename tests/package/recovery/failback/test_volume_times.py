@@ -5,7 +5,7 @@ import pytest
 from provd.cluster.rescued_guests.commands import read_times
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.guests import StorageDefinition
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 
 
 async def empty_group(active):

@@ -11,7 +11,7 @@ from package.recovery.forecast.scripted_cluster import SERVER, SERVES, share
 from provd.domain.cluster.cluster import HaRule, HaService
 from provd.domain.guests.infrastructure_guests import Correction, InfrastructureRole, Service
 from provd.domain.recovery.forecast.gaps import gaps_of, risk_of
-from provd.proxmox.read import services
+from provd.proxmox.read.node import services
 
 
 @pytest.fixture

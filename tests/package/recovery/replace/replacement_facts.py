@@ -9,10 +9,10 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.identity import Identity
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests
-from provd.host_os.config_backup.diff_versions import with_machine
+from provd.host_os.config_backup.browse.diff_versions import with_machine
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
-from provd.proxmox.read.machine import Machine
+from provd.host_os.config_backup.storage.tar import Entry
+from provd.proxmox.read.node.machine import Machine
 from provd.recovery.replace.facts import ReplacementFacts, ReplaceRequest
 
 SYSTEM = Disk(device="/dev/nvme0n1", serial="SYS1234")

@@ -18,10 +18,10 @@ from provd.domain.guests.condition import GuestCondition, Place, VolumeCondition
 from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.hosts import Mac
 from provd.domain.provisioning.boot_mode import BootMode
-from provd.host_os.config_backup.diff_versions import with_machine
+from provd.host_os.config_backup.browse.diff_versions import with_machine
 from provd.host_os.restore import network
 from provd.proxmox.read.guests import StorageDefinition
-from provd.proxmox.read.machine import Machine
+from provd.proxmox.read.node.machine import Machine
 from provd.recovery.replace import checks, guest_checks
 from provd.recovery.replace.facts import OtherMachine
 

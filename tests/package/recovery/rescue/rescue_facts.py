@@ -19,7 +19,7 @@ from provd.domain.recovery.rescue import RescueRequest
 from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.resources import Offers
+from provd.proxmox.read.placement.resources import Offers
 from provd.recovery.rescue.decide import decide
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 

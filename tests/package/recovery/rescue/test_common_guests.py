@@ -17,7 +17,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.recovery.rescue import RescueRequest
 from provd.proxmox.commands.leave import migrate_command
 from provd.proxmox.read import backups, guests
-from provd.proxmox.read.migrations import _container
+from provd.proxmox.read.placement.migrations import _container
 from provd.proxmox.read.probe import Probe
 from provd.recovery.rescue.decide import decide
 from support.fake_root import FakeRoot

@@ -19,8 +19,8 @@ from provd.cli.host_os.saved_files import files
 from provd.domain.errors import ContentDamaged
 from provd.domain.lifecycle import State
 from provd.domain.roles import Role
-from provd.host_os.config_backup import changes, reading
-from provd.host_os.config_backup.tar import Entry, encode
+from provd.host_os.config_backup.browse import changes, reading
+from provd.host_os.config_backup.storage.tar import Entry, encode
 from provd.store.database import timestamp
 from provd.store.host_os.content import ChunkReader
 from provd.web.http import server

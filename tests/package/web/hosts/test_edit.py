@@ -10,7 +10,7 @@ from provd.domain.baremetal.identity import Identity
 from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import State
-from provd.proxmox.read.node_machines import NodeMachines
+from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.store import hosts, unfinished_steps
 from provd.store.baremetal import identities
 from provd.store.cluster import node_machines

@@ -23,7 +23,7 @@ from trio.testing import MockClock
 
 from package.web.http.raw_requests import ask, receive, say
 from provd.domain.errors import ConfigError, InUse
-from provd.system.certificate import own_certificate, server_context
+from provd.system.http.certificate import own_certificate, server_context
 from provd.web.http import connection_limit, server, tls
 from provd.web.http.connection_limit import SIGN_IN
 from provd.web.http.server import Address, listen, serve

@@ -21,7 +21,7 @@ from provd.domain.lifecycle import REBUILD_STATES, Fact, State
 from provd.domain.operations import Departure, Kind, Operation, Outcome, Stage
 from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry, unpack
+from provd.host_os.config_backup.storage.tar import Entry, unpack
 from provd.operation_registry import REGISTRY
 from provd.operations.unfinished import dismiss
 from provd.parts import Parts

@@ -12,7 +12,7 @@ from provd.cluster.guests import restore as restoring
 from provd.cluster.guests.restore import restore, settle
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.guests import read_guests
-from provd.system.ssh import Completed
+from provd.system.ssh.ssh_client import Completed
 from support.fake_root import FakeRoot
 
 CONFIG = "etc/pve/nodes/pve3/lxc/101.conf"

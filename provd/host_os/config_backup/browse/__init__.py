@@ -1,0 +1,1 @@
+"""Lists, downloads and compares saved files."""

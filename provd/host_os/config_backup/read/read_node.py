@@ -1,0 +1,120 @@
+"""Reads the system that a rebuild erases, from the running node or from its configuration backup."""
+
+from attrs import evolve, frozen
+
+from provd.domain.activity import Event
+from provd.domain.cluster.config_backup import ConfigBackup
+from provd.domain.errors import ContentDamaged, StoreError, StoreUnavailable
+from provd.domain.hosts import Host
+from provd.domain.provisioning.disk_options import DEFAULT_LVM
+from provd.domain.provisioning.profile import Repositories
+from provd.domain.provisioning.restore import Restore
+from provd.domain.text.secrets import Secret
+from provd.host_os.config_backup.archives import Archives
+from provd.host_os.config_backup.etc_pve.save import own_part
+from provd.host_os.config_backup.read.collect import Detail, read_settings
+from provd.host_os.config_backup.read.from_api import read_report
+from provd.host_os.config_backup.saved_system import SystemFiles
+from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
+from provd.host_os.profile.apply import HostProfiles
+from provd.host_os.profile.current_settings import Present, read_current_settings
+from provd.host_os.restore import network
+from provd.host_os.restore.plan import RestorePlan
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.connection import ClusterConnection
+from provd.proxmox.context import OperationContext
+from provd.store.cluster import created_cluster
+from provd.store.database import Store
+
+
+@frozen
+class SystemReader:
+    """Reads the system that a rebuild erases, and plans what is restored from it."""
+
+    admin: ClusterAdmin
+    connection: ClusterConnection
+    store: Store
+    profiles: HostProfiles
+    backup_files: ConfigBackupFiles
+    archives: Archives
+
+    async def present(self, host: Host) -> Present:
+        """Read a running node's address and settings over SSH, as host options. Raises `OutsideFailed`."""
+        await self.admin.cluster(None)  # finds the node's address
+        async with self.admin.open_node(host.hostname) as session:
+            return await read_current_settings(session.run, host.options)
+
+    async def settings(self, context: OperationContext, backup: ConfigBackup | None) -> SystemFiles | None:
+        """Load the node's own files from a configuration backup, or return None if there are none.
+
+        Raises `Incomplete` if they are damaged or encrypted with another key.
+        """
+        if backup is None or not backup.has_archive:
+            return None
+        try:
+            return await self.open(backup)
+        except StoreUnavailable:
+            raise
+        except StoreError as exc:
+            problem = "damaged" if isinstance(exc, ContentDamaged) else "encrypted with another database key"
+            message = f"the configuration backup of the old system is {problem}"
+            raise context.incomplete(Event.SETTINGS_MISSING, message) from exc
+
+    async def open(self, backup: ConfigBackup) -> SystemFiles:
+        """Load the node's own files from a configuration backup, without the cluster's files in /etc/pve.
+
+        They are adapted to other NICs if the backup has a mapping for them. Raises `StoreError` and
+        `ProfileFailed`.
+        """
+        old = own_part(await self.backup_files.open(backup))
+        return old if backup.facts.cards is None else network.with_nics(old, backup.facts.cards)
+
+    async def read(self, node: str, password: Secret | None, detail: Detail = Detail.RUNNING) -> SystemFiles:
+        """Read the settings of a running node over SSH, or through the API if provd has no SSH key.
+
+        The caller sets the deadline. Raises `ClusterFailed`, `SshFailed` and `ProfileFailed`.
+        """
+        if self.admin.key is None:
+            return await read_report(await self.connection.api_client(password), node)
+        async with self.admin.open_node(node) as session:
+            return await read_settings(session.run, detail)
+
+    def plan(
+        self, host: Host, old: SystemFiles, restore: Restore, archive_room: int | None = None
+    ) -> RestorePlan:
+        """Build the plan of what a rebuild restores from the `old` system.
+
+        What the options of the host or its server type set does not come from the old system. If
+        `archive_room` is None, it is what provd can archive of a running node now.
+        """
+        if archive_room is None:
+            archive_room = self.archives.room() if self.admin.key is not None else 0
+        address = host.options.address
+        server_type = self.profiles.server_types.of(host)
+        configured = set()
+        root_size = None
+        own = network.static_address(old)
+        servers = {*network.dns_servers(old), *([str(own.dns)] if own and network.dns_servers(old) else ())}
+        if address is not None and str(address.dns) not in servers:
+            configured.add("etc/resolv.conf")
+        if server_type is not None and server_type.zfs.arc_max is not None:
+            configured.add("etc/modprobe.d/zfs.conf")
+        if host.layout is not None and (server_type is None or server_type.lvm == DEFAULT_LVM):
+            root_size = host.layout.lvm.maxroot
+        plan = RestorePlan(
+            old, restore, self.profiles.of(host), frozenset(configured), root_size, archive_room
+        )
+        if plan.is_clean and self.needs_free_repository(host):
+            return evolve(plan, profile=evolve(plan.profile, repositories=Repositories.NO_SUBSCRIPTION))
+        return plan
+
+    def needs_free_repository(self, host: Host) -> bool:
+        """Whether a node that restores nothing should get the no-subscription repository.
+
+        It should if provd created the cluster without a subscription, and the profile sets no repository or
+        key.
+        """
+        cluster = self.store.read_cached(created_cluster.get)
+        profile = self.profiles.of(host)
+        is_named = profile.repositories or profile.subscription_key
+        return cluster is not None and cluster.no_subscription and not is_named

@@ -1,0 +1,1 @@
+"""Holds saved files: as tar streams, in temporary files, and in the database."""

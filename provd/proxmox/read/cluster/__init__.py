@@ -1,0 +1,1 @@
+"""Reads the cluster as a whole: its nodes, votes, fencing and Ceph."""

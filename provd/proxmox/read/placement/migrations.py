@@ -1,0 +1,381 @@
+"""Asks a node how its guests can move.
+
+Guests have preconditions in the API, which an auditor's token cannot read. Those of containers exist since
+Proxmox VE 9 and leave out the storages, so their configuration is read too.
+"""
+
+import json
+import re
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from types import MappingProxyType
+from typing import Any, TypeVar
+
+from attrs import evolve, frozen
+
+from provd.domain.cluster.cluster import Guest, ReplicationJob
+from provd.domain.failures import NoAnswer
+from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations
+from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.api.client import HA_STATUS
+from provd.proxmox.api.responses import parse, parse_rows, unexpected, with_underscores
+from provd.proxmox.read.cluster.survey_parse import ContentDirs, JobRow
+from provd.proxmox.read.guest_config import GuestConfig
+from provd.proxmox.read.guests import Run, output_of
+from provd.proxmox.read.placement.affinity import AffinityRow, StatusRow, affinities
+from provd.proxmox.read.placement.capacity import OpenNode, read_capacities
+from provd.proxmox.read.placement.refused_targets import refused_targets
+from provd.proxmox.ssh.shell import shell
+
+T = TypeVar("T")
+
+# pvesh needs over a second to load the API for each path. This loads it once.
+# A path can end in `?name=value`.
+GET_ALL = r"""
+use JSON; use PVE::API2; use PVE::RPCEnvironment;
+PVE::RPCEnvironment->setup_default_cli_env();
+for my $path (@ARGV) {
+    my ($route, %parameters) = split /[?=]/, $path, 3;
+    my ($class, $method) = PVE::API2->find_handler("GET", $route, \%parameters);
+    my $answer = eval { to_json(scalar $class->handle($method, \%parameters), {ascii => 1}) } // "$@";
+    $answer = "No 'get' handler defined for '$path'" if !$class || !$method;
+    print "$path ", $answer =~ tr/\n/ /r, "\n";
+}
+"""
+
+# It prints a line for each path and for each guest. The Perl modules are no stable interface, so pvesh takes
+# over if they fail.
+_ASK = r"""
+export LC_ALL=C
+get_all="$1" node="$2"
+shift 2
+perl -e "$get_all" "$@" || for path; do
+    printf '%s %s\n' "$path" "$(pvesh get "$path" --output-format json 2>&1 | tr '\n' ' ')"
+done
+cd "${PROVD_ROOT:-}/etc/pve/nodes/$node" || exit
+for file in qemu-server/*.conf lxc/*.conf; do
+    [ -e "$file" ] || continue
+    printf '%s ' "${file#*/}"
+    while read -r line || [ -n "$line" ]; do
+        case "$line" in "#"* | sshkeys:* | cipassword:*) ;; *) printf '%s\t' "$line" ;; esac
+    done <"$file"
+    echo
+done
+"""
+
+_RESOURCES = "/cluster/resources"
+_STORAGES = "/storage"
+_REPLICATION = "/cluster/replication"
+_HA_RULES = ("/cluster/ha/rules", "/cluster/ha/groups")
+"""A release may have only one of them."""
+NO_SUCH_PATH = "No 'get' handler defined"
+"""The words of pvesh."""
+
+_OWNER = re.compile(r":(?:(\d+)/|(?:vm|base|subvol|basevol)-(\d+)-)")
+_ONLY_LIVE = frozenset({"amd-sev", "intel-tdx", "virtiofs", "clipboard=vnc"})
+"""Local resources that only matter while a virtual machine runs."""
+
+_KEEPS_SNAPSHOTS = frozenset({"zfspool", "btrfs"})
+
+
+@frozen(kw_only=True)
+class ResourceRow:
+    """A row of `/cluster/resources`."""
+
+    type: str
+    node: str = ""
+    status: str = ""
+    vmid: int = 0
+    mem: int = 0
+    memhost: int = 0
+    """The memory of a virtual machine as its node sees it, since Proxmox VE 9."""
+    maxcpu: float = 0
+    storage: str = ""
+    plugintype: str = ""
+    shared: bool = False
+    maxdisk: int = 0
+    """The size in bytes, like `disk`. 0 if the storage is not available."""
+    disk: int = 0
+
+
+@frozen(kw_only=True)
+class PathRow:
+    """The keys of a row of `/storage` that locate snippets.
+
+    Invalid values of other keys do not matter here.
+    """
+
+    storage: str
+    path: str = ""
+    content_dirs: ContentDirs = ""
+
+    @property
+    def snippets(self) -> str:
+        """The directory in which the storage keeps its snippets."""
+        own = re.search(r"snippets=/?([^,]+)", self.content_dirs)
+        return f"{self.path}/{own[1] if own else 'snippets'}"
+
+
+@frozen(kw_only=True)
+class LocalDiskRow:
+    """A local disk in the migration preconditions of a virtual machine."""
+
+    volid: str
+    cdrom: bool = False
+    is_cloudinit: bool = False
+    is_vmstate: bool = False
+    referenced_in_snapshot: Mapping[str, bool] = MappingProxyType({})
+    size: int = 0
+
+
+@frozen(kw_only=True)
+class Preconditions:
+    """The response of `/nodes/N/qemu/ID/migrate`."""
+
+    running: bool
+    allowed_nodes: tuple[str, ...]
+    local_resources: tuple[str, ...]
+    """The node's devices that the guest uses, including the mapped ones."""
+    local_disks: tuple[LocalDiskRow, ...]
+
+
+class Answers:
+    """The output of a command like `migrations_command`, in which each line is a name and its reply.
+
+    The name is an API path or a guest's configuration file. `asked` names the source in error messages.
+    """
+
+    def __init__(self, output: str, asked: str) -> None:
+        self._lines = dict(line.partition(" ")[::2] for line in output.split("\n"))
+        self.asked = asked
+
+    def text(self, name: str) -> str:
+        """Return the reply for an API path or a file name, or an empty string if there is none."""
+        return self._lines.get(name, "").strip(" ")
+
+    def is_unsupported(self, path: str) -> bool:
+        """Whether the node replied that its release does not have this API path."""
+        return NO_SUCH_PATH in self.text(path)
+
+    def table(self, shape: type[T], path: str) -> list[T]:
+        """Parse the JSON reply for `path` as a list of `shape`. Raises `ClusterFailed`."""
+        try:
+            data = json.loads(self.text(path), object_hook=with_underscores)
+        except ValueError as exc:
+            raise unexpected(self.asked, f"no JSON for {path}: {one_line(self.text(path))}") from exc
+        return parse_rows(shape, data, self.asked + path)
+
+
+async def query_cluster(run: Run, paths: Iterable[str]) -> Answers:
+    """Read the cluster's resources, storages, HA and replication, and these API paths, in one command."""
+    return Answers(await output_of(run, migrations_command("", (), paths)), "the cluster")
+
+
+async def read_migrations(open_node: OpenNode, node: str, guests: Sequence[Guest]) -> Migrations:
+    """Read over SSH how these guests of `node` can migrate, and what the nodes that are not offline offer.
+
+    Raises `ClusterFailed` and `SshFailed`.
+    """
+    async with open_node(node) as session:
+        answers = Answers(await output_of(session.run, migrations_command(node, guests)), node)
+    found = parse_migrations(answers, guests)
+    snippets = snippet_paths(answers, (name for move in found.each for name in move.needs.snippets))
+    resources = answers.table(ResourceRow, _RESOURCES)
+    nodes = [row.node for row in resources if row.type == "node" and row.status != "offline"]
+    paths = {path for move in found.each for path in move.needs.paths}
+    capacities = await read_capacities(open_node, nodes, snippets, paths)
+    moves = [_without_unused_paths(move, capacities.get(node)) for move in found.each]
+    return evolve(found, each=moves, capacities=capacities)
+
+
+def snippet_paths(answers: Answers, names: Iterable[str]) -> Mapping[str, str]:
+    """Return the file path of each snippet like `local:snippets/hook.sh`.
+
+    Those on unknown storages are left out.
+    """
+    folders = {row.storage: row.snippets for row in answers.table(PathRow, _STORAGES)}
+    parts = {name: name.partition(":snippets/") for name in names}
+    return {name: f"{folders[key]}/{file}" for name, (key, _, file) in parts.items() if key in folders}
+
+
+def _without_unused_paths(move: Migration, home: Capacity | NoAnswer | None) -> Migration:
+    """Drop from a guest's needs the optional paths that its own node lacks.
+
+    `home` is that node's capacity.
+    """
+    unused = move.needs.optional_paths - home.paths if isinstance(home, Capacity) else frozenset()
+    return evolve(move, needs=evolve(move.needs, paths=move.needs.paths - unused))
+
+
+def migrations_command(node: str, guests: Sequence[Guest], more: Iterable[str] = ()) -> str:
+    """Return the command that asks `node` how its guests can move, and for `more` paths of the API."""
+    preconditions = [*map(_preconditions_path, guests), *more]
+    return shell(
+        _ASK, GET_ALL, node, _RESOURCES, _STORAGES, HA_STATUS, _REPLICATION, *_HA_RULES, *preconditions
+    )
+
+
+def _preconditions_path(guest: Guest) -> str:
+    """Return the API path that tells whether and where the guest can migrate."""
+    return f"/nodes/{guest.node}/{guest.kind}/{guest.vmid}/migrate"
+
+
+def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
+    """Parse the output of `migrations_command`: how each guest can move, free storage space, and HA rules.
+
+    Raises `ClusterFailed`.
+    """
+    resources = answers.table(ResourceRow, _RESOURCES)
+    storages = [row for row in resources if row.type == "storage"]
+    used = {row.vmid: max(row.mem, row.memhost) for row in resources}
+    offered = [path for path in _HA_RULES if answers.text(path).startswith("[")]
+    rules = [rule for path in offered or _HA_RULES for rule in answers.table(AffinityRow, path)]
+    jobs = [row.job(answers.asked) for row in answers.table(JobRow, _REPLICATION)]
+    try:
+        services = affinities(answers.table(StatusRow, HA_STATUS), rules)
+        moves = (_migration(guest, answers, storages, used.get(guest.vmid, 0), jobs) for guest in guests)
+        return Migrations(
+            each=[_with_refusals(move, answers, services.get(move.guest.vmid, Affinity())) for move in moves],
+            room={(row.node, row.storage): max(row.maxdisk - row.disk, 0) for row in storages},
+            inactive=frozenset((row.node, row.storage) for row in storages if row.status != "available"),
+            services=services,
+        )
+    except ValueError as exc:
+        raise unexpected(answers.asked, f"unreadable data about its guests: {exc}") from exc
+
+
+def _migration(
+    guest: Guest, answers: Answers, storages: Sequence[ResourceRow], used: int, jobs: Sequence[ReplicationJob]
+) -> Migration:
+    """Work out how one guest can migrate and what it needs on the target, or what prevents it.
+
+    `used` is the memory that it uses, in bytes.
+    """
+    config = GuestConfig.parse(answers.text(f"{guest.vmid}.conf"))
+    answer = answers.text(_preconditions_path(guest))
+    nowhere = Migration(guest=guest, nodes=frozenset())
+    if not config.settings:
+        return evolve(nowhere, obstacle="it is gone", under_way=True)
+    if lock := config.settings.get("lock"):
+        return evolve(nowhere, obstacle=f"it is locked ({lock})", lock=lock, under_way=lock == "migrate")
+    own = [job for job in jobs if job.guest == guest.vmid]
+    if any(job.removing for job in own):
+        return evolve(nowhere, obstacle="its replication job is being removed: wait for that")
+    pools = {row.storage for row in storages if own and row.plugintype == "zfspool"}
+    replicated = {volume.name for volume in config.volumes() if volume.replicate and volume.storage in pools}
+    if guest.kind == "lxc":
+        move = _container(guest, config, storages, replicated)
+    elif answer.startswith("{"):
+        move = _machine(guest, json.loads(answer), storages, replicated, answers.asked)
+    else:
+        return evolve(nowhere, obstacle=one_line(answer) or "it is gone")
+    kept = {job.target: _overwrite_reason(job) for job in own if job.disabled}
+    needs = config.needs((used or config.memory) if move.runs else 0)
+    return evolve(move, needs=needs, refused=kept, replicas=frozenset(job.target for job in own))
+
+
+def _overwrite_reason(job: ReplicationJob) -> str:
+    """Return the reason for refusing a migration to the target of a disabled replication job.
+
+    A migration runs the job to its target even if that is disabled.
+    """
+    return (
+        f"a migration would overwrite its copy on {job.target}, which is set aside "
+        f"(`pvesr enable {job.id}` gives that copy up for good)"
+    )
+
+
+def _machine(
+    guest: Guest, data: Any, storages: Sequence[ResourceRow], replicated: Collection[str], asked: str
+) -> Migration:
+    """Work out how a virtual machine can migrate, from its preconditions in `data`."""
+    reply = parse(Preconditions, data, asked)
+    if not reply.running or guest.status == "stopped":  # The status in the list is some seconds old.
+        guest = evolve(guest, status="running" if reply.running else "stopped")
+    mapped = data.get("mapped-resource-info") or {name: {} for name in data.get("mapped-resources") or ()}
+    devices = [name for name in reply.local_resources if name not in mapped]
+    fixed = [name for name in devices if name not in _ONLY_LIVE]
+    not_live = [name for name, device in mapped.items() if not device.get("live-migration")]
+    obstacles = []
+    reasons = [f"it uses {name}" for name in (*_ONLY_LIVE.intersection(devices), *not_live)]
+    if reply.running and fixed:
+        obstacles.append(f"it uses {', '.join(fixed)} of {guest.node} while it runs")
+    for disk in reply.local_disks:
+        if disk.cdrom and not disk.is_cloudinit:
+            obstacles.append(f"{disk.volid} is in its CD drive: eject it")
+        elif disk.referenced_in_snapshot and not disk.is_vmstate and disk.volid not in replicated:
+            reasons.append(f"{disk.volid} has snapshots")
+    volumes = {disk.volid: disk.size for disk in reply.local_disks if not disk.cdrom}
+    snapshots = {disk.volid for disk in reply.local_disks if disk.referenced_in_snapshot}
+    return Migration(
+        guest=guest,
+        nodes=frozenset(reply.allowed_nodes),
+        copied=_by_storage(volumes, replicated),
+        shutdown=", ".join(reasons) if reply.running else "",
+        obstacle="; ".join([*obstacles, *_fixed_volumes(guest, volumes, snapshots, storages)]),
+    )
+
+
+def _with_refusals(move: Migration, answers: Answers, rules: Affinity) -> Migration:
+    """Add the targets that Proxmox VE refuses to a migration, or its error if it could not check them."""
+    answer = answers.text(_preconditions_path(move.guest))
+    if not answer.startswith("{"):
+        return move if move.obstacle or NO_SUCH_PATH in answer else evolve(move, obstacle=one_line(answer))
+    refused = refused_targets(json.loads(answer), rules)
+    # Only the preconditions of a virtual machine include a check of its storages.
+    left_to_plan = {node for node, why in refused.items() if not why and move.guest.kind == "qemu"}
+    return evolve(move, nodes=move.nodes | left_to_plan, refused={**refused, **move.refused})
+
+
+def _container(
+    guest: Guest, config: GuestConfig, storages: Sequence[ResourceRow], replicated: Collection[str]
+) -> Migration:
+    """Work out how a container can migrate, from its configuration."""
+    volumes = {}
+    mounts = {}
+    nodes = {row.node for row in storages}
+    for volume in config.volumes():
+        if volume.storage:
+            per_node = [row for row in storages if row.storage == volume.storage]
+            nodes &= {row.node for row in per_node}
+            if not any(row.shared for row in per_node):
+                volumes[volume.name] = volume.size
+        elif not volume.shared:
+            mounts[volume.key] = f"it uses {volume.name} of {guest.node} as {volume.key}"
+    snapshots = volumes.keys() if config.has_snapshots else ()
+    fixed = list(_fixed_volumes(guest, volumes, snapshots, storages))
+    return Migration(
+        guest=guest,
+        nodes=frozenset(nodes),
+        copied=_by_storage(volumes, replicated),
+        shutdown="it is a container" if guest.status != "stopped" else "",
+        obstacle="; ".join([*mounts.values(), *fixed]),
+        only_mounts=frozenset(() if fixed else mounts),
+    )
+
+
+def _by_storage(volumes: Mapping[str, int], replicated: Collection[str]) -> Mapping[str, int]:
+    """Return the bytes that a migration copies per storage. Replicated volumes do not count."""
+    sizes = Counter[str]()
+    for volume, size in volumes.items():
+        if volume not in replicated:
+            sizes[volume.partition(":")[0]] += size
+    return sizes
+
+
+def _fixed_volumes(
+    guest: Guest, volumes: Iterable[str], snapshots: Collection[str], storages: Sequence[ResourceRow]
+) -> Iterator[str]:
+    """Yield a reason for each local volume that a migration cannot copy."""
+    copies_snapshots = {row.storage for row in storages if row.plugintype in _KEEPS_SNAPSHOTS}
+    for volume in volumes:
+        if volume.startswith("/"):
+            yield f"it uses the disk {volume} of {guest.node}"
+            continue
+        if re.search(r":(?:\d+/)?base(?:vol)?-\d+-[^/]+/", volume):
+            yield f"{volume} is a linked clone: move it to another storage, and delete the source"
+        elif (named := _OWNER.search(volume)) and (owner := int(named[1] or named[2])) != guest.vmid:
+            yield f"{volume} belongs to guest {owner}: detach it, or move it to a shared storage"
+        stays = volume.partition(":")[0] not in copies_snapshots and not volume.endswith(".qcow2")
+        if stays and volume in snapshots:
+            yield f"{volume} has snapshots: delete them if you need no rollback"
