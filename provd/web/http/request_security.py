@@ -278,14 +278,6 @@ def install(
     app.register_blueprint(sign_in.blueprint(authenticator, own_origin, cluster, is_private))
 
 
-def unclassified(app: Quart) -> list[str]:
-    """Return the URL rules without a class, which are closed by mistake.
-
-    A test checks that there are none.
-    """
-    return [rule.rule for rule in app.url_map.iter_rules() if class_of(rule.rule) is None]
-
-
 def fixed_response(status: int, text: str, headers: dict[str, str]) -> App:
     """Return an ASGI app that always responds with this status and plain text, without Quart."""
     body = text.encode()

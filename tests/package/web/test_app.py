@@ -6,9 +6,9 @@ import pytest
 import trio
 from werkzeug.exceptions import NotFound
 
+from package.web.http.route_classes import unclassified
 from provd.parts import Parts
 from provd.web.app import create_app
-from provd.web.http import request_security
 from provd.web.http.auth import Authenticator
 from provd.web.http.first_access import accept_environment_token
 from provd.wiring import open_parts
@@ -40,7 +40,7 @@ async def test_every_route_exists_and_has_an_access_class(tmp_path: Path) -> Non
     """A route without one would be closed."""
     async with open_parts(example_config(tmp_path), {}) as parts:
         app = create_app(parts)
-        assert request_security.unclassified(app) == []
+        assert unclassified(app) == []
         routes = {
             f"{method} {'/'.join('{}' if part.startswith('<') else part for part in rule.rule.split('/'))}"
             for rule in app.url_map.iter_rules()

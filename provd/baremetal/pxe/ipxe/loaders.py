@@ -24,10 +24,6 @@ LARGEST_LOADER = 16 << 20
 
 INITRD_MAGIC = date(2021, 5, 22)
 """Since commit e5f025517, iPXE passes all initrds to a UEFI kernel as one file, `initrd.magic`."""
-AUTOEXEC = date(2022, 6, 1)
-"""UEFI builds read autoexec.ipxe by TFTP since 2021. A later date, to be safe."""
-LOCAL_DISKS = date(2025, 1, 1)
-"""Since late 2024, `sanboot` finds local disks on UEFI."""
 
 # Do not match digits in a commit hash.
 _DATE = re.compile(r"(?<![0-9a-f])(?<!\(g)(20\d\d)([01]\d)([0-3]\d)(?![0-9a-f])")
@@ -86,23 +82,9 @@ class IpxeVersion:
     @property
     def merges_initrds(self) -> bool:
         """Whether a UEFI kernel gets all initrds of a script. On BIOS it always does."""
-        return self._is_at_least(INITRD_MAGIC)
-
-    @property
-    def has_autoexec(self) -> bool:
-        """Whether a UEFI build reads autoexec.ipxe over the network. BIOS builds never do."""
-        return self._is_at_least(AUTOEXEC)
-
-    @property
-    def sanboots_on_efi(self) -> bool:
-        """Whether this version's `sanboot` can boot a local disk on UEFI."""
-        return self._is_at_least(LOCAL_DISKS)
-
-    def _is_at_least(self, since: date) -> bool:
-        """Whether this build is release 2.0 or later, or has a commit date of `since` or later."""
         if self.release is not None and self.release >= (2, 0):
             return True
-        return self.committed is not None and self.committed >= since
+        return self.committed is not None and self.committed >= INITRD_MAGIC
 
     def __str__(self) -> str:
         return self.text

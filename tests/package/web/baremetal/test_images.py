@@ -12,6 +12,7 @@ from quart_trio import QuartTrio
 
 from package.baremetal.images.iso_maker import make_iso
 from package.web import node
+from package.web.http.route_classes import unclassified
 from provd.baremetal.images.jobs import ImageJobs, open_image_jobs
 from provd.baremetal.images.uploads import LARGEST_CHUNK
 from provd.config.provisioning import load_config
@@ -51,7 +52,7 @@ def app_of(jobs: ImageJobs, *, auth: bool = False) -> QuartTrio:
     )
     pages = Pages(ServerTypes(EXAMPLES / "server-types.yaml"), jobs.library.app_state.store)
     app.register_blueprint(images.blueprint(jobs, pages))
-    assert request_security.unclassified(app) == []
+    assert unclassified(app) == []
     return app
 
 

@@ -8,6 +8,7 @@ import trio
 from quart import g, request
 from quart_trio import QuartTrio
 
+from package.web.http.route_classes import unclassified
 from provd.domain.activity import Event
 from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
@@ -25,7 +26,6 @@ from provd.web.http.request_security import (
     class_of,
     host_without_port,
     install,
-    unclassified,
 )
 
 HERE = "provd.lan:8080"

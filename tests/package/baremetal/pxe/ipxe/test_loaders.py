@@ -25,19 +25,19 @@ def fill(directory: Path, *names: str, version: str = DEBIAN_13) -> Path:
 
 
 @pytest.mark.parametrize(
-    ("text", "release", "committed", "merges", "autoexec", "disks"),
+    ("text", "release", "committed", "merges"),
     [
-        (DEBIAN_12, (1, 0), date(2019, 1, 25), False, False, False),
-        ("1.21.1+git-20210531.d5f3bd9-1", (1, 21), date(2021, 5, 31), True, False, False),
-        ("1.21.1+git-20220113.fbbdc3926-0ubuntu1", (1, 21), date(2022, 1, 13), True, False, False),
-        (DEBIAN_13, (1, 21), date(2025, 5, 1), True, True, True),
-        ("20240119.gitde8a0821-4.fc41", None, date(2024, 1, 19), True, True, False),
-        ("2.0.0+dfsg-5", (2, 0), None, True, True, True),
-        ("2.0.0+ (g1a2b3)", (2, 0), None, True, True, True),
+        (DEBIAN_12, (1, 0), date(2019, 1, 25), False),
+        ("1.21.1+git-20210531.d5f3bd9-1", (1, 21), date(2021, 5, 31), True),
+        ("1.21.1+git-20220113.fbbdc3926-0ubuntu1", (1, 21), date(2022, 1, 13), True),
+        (DEBIAN_13, (1, 21), date(2025, 5, 1), True),
+        ("20240119.gitde8a0821-4.fc41", None, date(2024, 1, 19), True),
+        ("2.0.0+dfsg-5", (2, 0), None, True),
+        ("2.0.0+ (g1a2b3)", (2, 0), None, True),
         # The tag is of December 2020, and every build until March 2026 bears it.
-        ("1.21.1", (1, 21), None, False, False, False),
-        ("1.21.1+ (g20240119)", (1, 21), None, False, False, False),
-        ("1.21.1+git20251399.x", (1, 21), None, False, False, False),
+        ("1.21.1", (1, 21), None, False),
+        ("1.21.1+ (g20240119)", (1, 21), None, False),
+        ("1.21.1+git20251399.x", (1, 21), None, False),
     ],
 )
 def test_the_version_decides_the_features(
@@ -45,8 +45,6 @@ def test_the_version_decides_the_features(
     release: tuple[int, int] | None,
     committed: date | None,
     merges: bool,
-    autoexec: bool,
-    disks: bool,
 ) -> None:
     """By the date of the commit. Version 2 has all features; a version without a date counts as old."""
     version = IpxeVersion.of_user_agent(f"iPXE/{text}")
@@ -55,8 +53,6 @@ def test_the_version_decides_the_features(
     assert version.release == release
     assert version.committed == committed
     assert version.merges_initrds == merges
-    assert version.has_autoexec == autoexec
-    assert version.sanboots_on_efi == disks
 
 
 @pytest.mark.parametrize("header", [None, "", "iPXE", "iPXE/", "iPXE/new", "UefiHttpBoot/1.0", "curl/8.1.2"])
