@@ -198,7 +198,7 @@ FOR_MANUAL_INSTALL = frozenset(
         offline_install.AWAIT,
     )
 )
-"""`test_onto.py` breaks the take-over of an installed system."""
+"""`test_manual_install.py` breaks the take-over of an installed system."""
 
 
 class RebuildWithFinalBackup(Rebuild):

@@ -1,7 +1,7 @@
 """Each step of each kind of operation fails, is cancelled, and is interrupted by kill -9. Then it is retried.
 
 The cases come from the step lists, and one case breaks several steps in turn. By default a seeded sample
-runs. PROVD_ALL_FAULTS=1 runs all, and PROVD_SEED=N draws another sample and other moments.
+runs. PROVD_ALL_FAULTS=1 runs all, PROVD_STEP=NAME those of one step, and PROVD_SEED=N another sample.
 """
 
 import os
@@ -24,18 +24,21 @@ from support.daemon.world import open_world, patch_daemons
 from support.simulator.simulation import SEED
 
 FAULTS = ("fail", "cancel", "kill")
-BROKEN = {kind: listed_kind for kind, listed_kind in KINDS.items() if kind is not Kind.ADD}
-"""An addition has only steps of a rebuild. `test_onto_commands.py` breaks it."""
+ONLY_STEP = os.environ.get("PROVD_STEP")
+BROKEN = {kind: definition for kind, definition in KINDS.items() if kind is not Kind.ADD}
+"""An addition has only steps of a rebuild. `test_manual_install_commands.py` breaks it."""
 
 
 def cases():
     chosen = [(kind, KINDS[kind], SCENARIOS[kind]) for kind in BROKEN]
-    if os.environ.get("PROVD_ALL_FAULTS"):  # `test_onto.py` is its sample.
+    if os.environ.get("PROVD_ALL_FAULTS"):  # `test_manual_install.py` is its sample.
         chosen.append(("onto", KINDS[Kind.REPLACE], ManualInstallation))
     for kind, definition, scene in chosen:
         random = Random(f"{kind} {SEED}")
         names = [name for name in definition.steps if name not in scene.lacks]
-        if os.environ.get("PROVD_ALL_FAULTS"):
+        if ONLY_STEP:
+            plans = {fault: {ONLY_STEP: fault} for fault in FAULTS if ONLY_STEP in names}
+        elif os.environ.get("PROVD_ALL_FAULTS"):
             plans = {fault: dict.fromkeys(names, fault) for fault in FAULTS}
         else:
             plans = {"sample": dict(zip(random.sample(names, len(names)), FAULTS, strict=False))}
@@ -50,6 +53,7 @@ def cases():
 
 
 def test_each_step_has_a_scenario():
+    assert list(cases()), f"no scenario has a step with the name {ONLY_STEP}"
     needed = {
         name for kind, scenario in BROKEN.items() for name in scenario.steps.keys() - SCENARIOS[kind].lacks
     }

@@ -102,6 +102,13 @@ def pytest_runtest_makereport(item):
 
 
 def replay_command(test):
-    names = ("PROVD_ALL_FAULTS", "PROVD_COMMANDS", "PROVD_DAYS", "PROVD_EXAMPLES", "PROVD_HOMELABS")
+    names = (
+        "PROVD_ALL_FAULTS",
+        "PROVD_COMMANDS",
+        "PROVD_DAYS",
+        "PROVD_EXAMPLES",
+        "PROVD_HOMELABS",
+        "PROVD_STEP",
+    )
     variables = [f"{name}={shlex.quote(os.environ[name])}" for name in names if name in os.environ]
     return " ".join([f"PROVD_SEED={SEED}", *variables, "deploy/test", shlex.quote(test)])
