@@ -7,6 +7,9 @@ import { merge, parse, refresh } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
 import { forgetOnto, loadSheet, onto, showLoginProblem, wireOnto } from "./manual-install.js";
 
+// How often one check asks, if the recommended guests keep changing.
+const ROUNDS = 3;
+
 const byStick = () => byId("replace-stick").checked;
 // provd decides for each request whether the confirmation of this rescue still counts.
 const confirmingRescue = (form) => form.querySelector("[data-rescue]:checked")?.dataset.rescue;
@@ -54,11 +57,14 @@ export function wireReplace(id) {
   // and each guest about which the operator has not decided.
   async function checkedForm(request) {
     const cards = hasOwnCards ? request.cards : undefined;
-    const ask = (guests) => fragment("POST", `${path}?dry_run=true`, { ...request, cards, restore_guests: guests });
-    const html = await ask(ownGuests.size ? request.restore_guests : undefined);
-    const boxes = [...parse(html).querySelectorAll("[name=restore_guests]")];
-    if (boxes.every((box) => box.checked === isWanted(box))) return html;
-    return ask(boxes.filter(isWanted).map((box) => Number(box.value)));
+    let guests = ownGuests.size ? request.restore_guests : undefined;
+    for (let round = 0; round < ROUNDS; round++) {
+      const html = await fragment("POST", `${path}?dry_run=true`, { ...request, cards, restore_guests: guests });
+      const boxes = [...parse(html).querySelectorAll("[name=restore_guests]")];
+      if (boxes.every((box) => box.checked === isWanted(box))) return html;
+      guests = boxes.filter(isWanted).map((box) => Number(box.value));
+    }
+    throw new Problem(0, "provd found other backups or replicas in each check. Check again.");
   }
 
   function chooseGuest(box) {
