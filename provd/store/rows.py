@@ -8,7 +8,6 @@ from typing import TypeVar, cast, get_args
 import attrs
 import cattrs
 from cattrs.dispatch import StructureHook
-from cattrs.gen import AttributeOverride
 
 from provd.domain.hosts import Mac
 from provd.store.database import parse_timestamp
@@ -52,4 +51,4 @@ def _conversions(kind: type, given: frozenset[str]) -> list[tuple[str, str, obje
 
 
 def _released_name(field_type: object) -> str | None:
-    return next((note.rename for note in get_args(field_type) if isinstance(note, AttributeOverride)), None)
+    return next((note.rename for note in get_args(field_type) if hasattr(note, "rename")), None)

@@ -1,4 +1,7 @@
-"""The programs of a machine that notice when a guest is off. See `cluster/servers.py`."""
+"""The programs of a machine that notice when a guest is off.
+
+See `cluster/guests/infrastructure_guests.py`.
+"""
 
 from deploy.lab.cluster.guests.infrastructure_guests import SILENT
 from deploy.lab.cluster.versions import REPOSITORY

@@ -65,6 +65,7 @@ on_zfs() { grep -qs root=ZFS= "$PROVD_ROOT/etc/kernel/cmdline"; }
 case "$*" in
     *" FSTYPE /") on_zfs && echo zfs || cat "$PROVD_ROOT/run/filesystem" 2>/dev/null || echo ext4;;
     "-nv -o SOURCE /") on_zfs && echo rpool/ROOT/pve-1 || echo /dev/mapper/pve-root;;
+    *" --output TARGET,SOURCE") ! on_zfs || echo "/ rpool/ROOT/pve-1";;
 esac
 """
 _DPKG_QUERY = f"""\

@@ -114,7 +114,7 @@ def test_word_and_host_come_in_either_order() -> None:
 @pytest.mark.parametrize("words", ["--help", "status", "host list", "cluster status"])
 def test_the_commands_that_look_import_little(words: str, tmp_path: Path) -> None:
     script = (
-        "import sys, provd.system.command_http; from provd.cli.main import main; "
+        "import sys, provd.system.http.command_http; from provd.cli.main import main; "
         "main(sys.argv[1:]); print(*sys.modules)"
     )
     command = [sys.executable, "-c", script, "--server", str(tmp_path / "none.sock"), *words.split()]

@@ -1,5 +1,6 @@
 """Network changes on a host in a network namespace, made by the real ifupdown2."""
 
+import re
 from collections.abc import Iterator
 from ipaddress import ip_address, ip_interface
 from pathlib import Path
@@ -20,7 +21,7 @@ from provd.domain.provisioning.network import (
 )
 from provd.domain.provisioning.profile import Profile
 from provd.domain.text.input_parser import InputErrors, new_parser, parse, show_path
-from provd.host_os.network import set_up_network
+from provd.host_os.network import NETWORK_IN_USE, check_network, set_up_network
 from provd.store.host_options import PARSER
 from provd.system.ssh.ssh_client import Completed
 from support.debian_packages import files_of
@@ -227,3 +228,14 @@ def test_rejects_a_network_that_cannot_work(interfaces: list[dict[str, object]],
     with pytest.raises(InputErrors) as caught:
         parse(Profile, {"network": interfaces}, new_parser(strict=True))
     assert problem in [f"{show_path(path)}: {reason}"[: len(problem)] for path, reason in caught.value.found]
+
+
+@needs_namespaces
+async def test_a_network_that_the_cluster_needs_is_only_compared(host: Host) -> None:
+    wanted = network(VMBR0, {"name": "enp2s0", "address": "10.9.50.0/24"})
+    before = host.files.read("etc/network/interfaces")
+    with pytest.raises(ProfileFailed, match=re.escape(NETWORK_IN_USE)):
+        await check_network(host.run, wanted)
+    assert host.files.read("etc/network/interfaces") == before
+    await set_up_network(host.run, wanted)
+    assert await check_network(host.run, wanted) == ""

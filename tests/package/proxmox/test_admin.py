@@ -319,3 +319,13 @@ async def test_uses_the_host_keys_reported_by_the_installer(lab: Lab) -> None:
         pass
     assert pinned(lab)["pve2"] == (stale,)
     assert lab.told() == []
+
+
+async def test_reads_the_nodes_that_ha_prefers(lab: Lab) -> None:
+    with lab.cluster.edit() as state:
+        for vmid in (100, 101):
+            state.guests.append(Guest(vmid=vmid, node="pve1"))
+            state.ha_resources.append(HaResource(sid=f"vm:{vmid}", node="pve1"))
+        state.ha_rules.append(HaRule(rule="home", nodes=["pve3"], resources=["vm:100"]))
+    rules = await lab.admin.affinities(PASSWORD)
+    assert {vmid: list(rule.priorities) for vmid, rule in rules.items()} == {100: ["pve3"], 101: []}

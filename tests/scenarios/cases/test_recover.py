@@ -2,6 +2,8 @@
 
 import re
 from contextlib import asynccontextmanager
+from functools import partial
+from operator import itemgetter
 from pathlib import Path
 from unittest.mock import AsyncMock
 
@@ -10,6 +12,7 @@ from attrs import evolve
 
 from deploy.lab.cluster.node import shadow
 from deploy.lab.cluster.storage import contents
+from deploy.lab.machine.root_directory import write_file
 from provd.domain.baremetal.power import PowerState
 from provd.recovery.replace.facts import ReplaceRequest
 from scenarios.cases.building import build_case, without_cds
@@ -19,6 +22,7 @@ from scenarios.cases.running_guests import running
 from scenarios.cases.terminal import Terminal
 from scenarios.homelabs.judge import Judge, doubles
 from scenarios.homelabs.owner import Owner
+from scenarios.recovery.faulty_programs import faulty
 from support.daemon.command import Answer
 
 FOLDER = Path(__file__).parent
@@ -450,3 +454,50 @@ async def test_the_defaults_of_the_browser_bring_back_a_guest_whose_backup_lacks
         started = await world.call("POST", f"/api{host}/guests", {"guests": answer["orders"]}, expect=202)
         assert (await world.until_over(started))["outcome"] == "done"
         assert at_home(terminal) == {100, 101}
+
+
+async def test_it_repeats_a_failed_join_and_then_an_unfinished_step(tmp_path):
+    async with after_death(tmp_path, CONTROL) as terminal:
+        world = terminal.site.world
+        with faulty(terminal.site.machines["pve2"].root, "pvecm", "addnode*", "exit 1"):
+            status, _ = await terminal.run(f"{RECOVER} {OFF} {GO}")
+        assert status == 1
+
+        root = terminal.site.machines["pve1"].root
+        write_file(world.cluster.pve / "sdn/.running-config", '{"zones":{"ids":{"lab":{"type":"vlan"}}}}')
+        generated = root / "etc/network/interfaces.d/sdn"
+        generated.parent.mkdir(exist_ok=True)
+        fails_once = f"[ -e {generated} ] && exit; touch {generated}; exit 1"
+        with faulty(root, "pvesh", "set*/network", fails_once):
+            answers = Answer("Try the join again?", "y"), RETURN, Answer("Repeat these steps?", "y")
+            status, _ = await terminal.converse(RECOVER, *answers)
+        assert status == 0
+        assert at_home(terminal) == {100, 101}
+        assert (await terminal.read("host unfinished pve1"))["leftovers"] == []
+
+
+async def test_a_discovered_machine_takes_the_place_of_the_node(tmp_path):
+    async def advised_confirmations():
+        messages = str(world.rows("SELECT message FROM activity"))
+        return re.findall(r"`provd (machine confirm \w+)`", messages)
+
+    async def boot_and_confirm():
+        await terminal.boot_when_asked(machine)
+        await terminal.run((await world.when(advised_confirmations, bool))[0])
+
+    async with after_death(tmp_path, CONTROL, loses_disk=False) as terminal:
+        world = terminal.site.world
+        assert "pve1" in (await terminal.run("recovery sheet"))[1]
+        machine = terminal.prepare_new_machine(())
+        world.power_on(machine)
+        await world.when(partial(world.call, "GET", "/api/sightings"), itemgetter("sightings"))
+        await world.power_off(machine)
+        assert machine.mac in (await terminal.run("machine discovered"))[1]
+        world.nursery.start_soon(boot_and_confirm)
+        answers = RESCUE, Answer(HOW, "2"), Answer("Which machine?", "1"), REPLACE, RETURN
+        status, _ = await terminal.converse(RECOVER, *answers)
+        assert status == 0
+        assert at_home(terminal) == {100, 101}
+        _, shown = await terminal.run("host show pve1")
+        assert machine.mac in shown
+        assert "CT 100 (wiki) running" in shown

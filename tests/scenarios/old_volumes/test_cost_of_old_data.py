@@ -279,6 +279,7 @@ async def test_discarded_old_data_costs_neither_a_job_nor_ha_and_holds_for_one_o
 
 async def test_discarded_old_data_can_be_kept_until_the_node_is_back(tmp_path):
     async with replicated(tmp_path) as lab:
+        await lab.world.call("POST", "/api/cluster")
         await lab.die()
         await lab.provd("host rescue pve3 --discard-old-data --old-system-is-off -y --wait")
         lab.write("after the rescue")
@@ -286,9 +287,9 @@ async def test_discarded_old_data_can_be_kept_until_the_node_is_back(tmp_path):
         await lab.world.when(
             partial(lab.world.call, "GET", "/api/health"), lambda found: command in str(found)
         )
-        answer = await lab.world.call("POST", f"/api/hosts/{lab.host['id']}/recovery/check", {})
+        answer = await lab.world.call("POST", f"{HOST}/recovery/check", {})
         assert answer["step"] == "replace"
-        assert answer["message"] in (await lab.world.client.get(f"/hosts/{lab.host['id']}")).text
+        assert answer["message"] in (await lab.world.client.get("/hosts/1")).text
         await lab.provd(f"{command} -y --wait")
         await lab.world.power_on_node(lab.machine)
         await lab.until_nothing_is_left()

@@ -337,11 +337,34 @@ async def test_a_copy_on_a_dead_node_does_not_count_and_is_not_forgotten(protect
     assert len((await world.call("DELETE", PATH))["left"]) == 2
 
 
-async def test_connect_names_the_commands_for_a_former_provd(protected, tmp_path):
+async def test_connect_names_the_command_that_removes_a_former_provd(protected, tmp_path):
     world, _ = protected
+    former_access = provd_access(world)
+    assert former_access
     await lose_provd(world)
     (tmp_path / "password").write_text(world.password)
     options = ["--fingerprint", login(world)["fingerprint"], "--password-file", str(tmp_path / "password")]
     done = await provd("cluster", "connect", CLUSTER_IP, *options, config=world.lab.configuration)
     assert done.status == 0
     assert "`provd recovery others --remove`" in done.err
+
+    copies = copies_on(world, "pve1")
+    assert copies
+    remove = partial(provd, "recovery", "others", "--remove", "--yes", config=world.lab.configuration)
+    assert (await remove()).status == 0
+    assert former_access.isdisjoint(provd_access(world))
+    assert copies_on(world, "pve1") == copies
+    assert (await remove("--with-copies")).status == 0
+    assert copies_on(world, "pve1") == []
+
+
+async def test_commands_make_a_backup_and_remove_all_only_with_consent(protected):
+    world, _ = protected
+    recovery = partial(provd, "recovery", config=world.lab.configuration)
+    newest = copies_on(world, "pve1")[-1]
+    assert (await recovery("copy")).status == 0
+    assert (await recovery("off")).status != 0
+    assert copies_on(world, "pve1")[-1] > newest
+    assert (await recovery("off", "--yes")).status == 0
+    assert copies_on(world, "pve1") == []
+    assert copies_on(world, "pve2") == []

@@ -3,11 +3,14 @@
 from collections.abc import AsyncIterator
 from datetime import timedelta
 from pathlib import Path
+from unittest.mock import AsyncMock
 from urllib.parse import urlsplit
 
 import pytest
 
 from provd.baremetal.images.tool_access import ServedFiles
+from provd.baremetal.pxe.boot_once import BY_HAND, ToolStarter
+from provd.domain.baremetal.power import PowerAction, PowerFailed
 from provd.domain.errors import Conflict, Invalid, NotFound
 from provd.domain.hosts import Host, Mac
 from provd.domain.operations import Kind
@@ -137,3 +140,18 @@ async def test_refuses_other_files(
 ) -> None:
     with pytest.raises(error):
         await set_memtest(parts, host, program=program, initrd=initrd)
+
+
+@pytest.mark.parametrize(
+    ("replies", "message"),
+    [
+        (["PXE boot is selected", "Switched on"], "Switched on"),
+        ([PowerFailed("no boot order"), "Switched on"], "Switched on"),
+        (["PXE boot is selected", PowerFailed("no answer")], f"no answer. Action needed: {BY_HAND}"),
+    ],
+)
+async def test_switching_on_for_a_tool_never_resets_the_machine(replies, message):
+    power = AsyncMock()
+    power.act.side_effect = replies
+    assert message in await ToolStarter(None, None, power).switch_on(1, "a test")
+    assert [call.args[1] for call in power.act.await_args_list] == [PowerAction.NETWORK_BOOT, PowerAction.ON]

@@ -12,12 +12,15 @@ from package.operations.step_lab import context_on
 from package.provisioning.preflight.rebuild_facts import cluster
 from provd.cluster.guests import actions
 from provd.cluster.guests.backup_age import require_planned_age, warn_of_unread_storages
+from provd.cluster.guests.restore_steps import chosen_orders
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.condition import Backup, GuestCondition, Place, Replica, VolumeCondition
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.guest_orders import finding_of
 from provd.domain.operations import Kind
 from provd.domain.recovery.replace import GuestRestore, Replacement, ShownBackup
 from provd.store.database import now
+from provd.store.guests import final_backup
 from provd.store.recovery import replace
 
 SHOWN = datetime(2026, 1, 1, tzinfo=UTC)
@@ -103,3 +106,17 @@ async def test_an_incomplete_guest_only_waits_where_it_stays_on_the_list(
     monkeypatch.setattr(actions.final_backup, "of", lambda *_: with_final_backup)
     monkeypatch.setattr(actions.guest_orders, "of", lambda *_: [Mock(came_without=("mp0",))])
     assert actions.GuestActions(context, Mock(), Mock(vmid=100), False).waits_for_consent() == waits
+
+
+@pytest.mark.parametrize(("operations_later", "chosen"), [(-1, "nas:planned"), (1, "nas:final")])
+async def test_the_later_of_a_final_backup_and_a_replacement_names_the_backup(
+    parts, operations_later, chosen
+):
+    context = await context_on(parts, None)
+    plan = Replacement(server_type="node", restores=(GuestRestore(vmid=100, backup="nas:planned"),))
+    final = BackedUpGuest(
+        vmid=100, kind="qemu", backup="nas:final", backed_up_in=f"{context.operation.id + operations_later}-0"
+    )
+    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    await parts.store.write(lambda db: final_backup.put(db, context.host_id, final))
+    assert [order.backup for order in chosen_orders(context)] == [chosen]

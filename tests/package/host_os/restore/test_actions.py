@@ -1,6 +1,7 @@
 """What the new system gets, and what the comparison says about it."""
 
 import json
+import re
 from ipaddress import ip_address
 
 import pytest
@@ -8,6 +9,7 @@ import pytest
 from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.profile import Profile
 from provd.domain.provisioning.restore import Restore
+from provd.host_os.network import NETWORK_IN_USE
 from provd.host_os.restore import actions
 
 
@@ -188,3 +190,19 @@ async def test_losses_have_sizes_and_those_that_guests_need_are_marked(old):
         "Data that containers mount (2 KiB): /srv/photos/1": True,
     }
     assert "snippets" in [item.title for item in (await old.forecast(Restore.CLEAN)).lost if item.breaks]
+
+
+@pytest.mark.parametrize("difference", ["file", "name of a NIC"])
+async def test_a_network_that_the_cluster_needs_stays_as_it_is(old, new, difference):
+    old.card("eno1", 1)
+    new.card("eno1" if difference == "file" else "enp1s0", 1)
+    if difference == "file":
+        old.add("etc/network/interfaces", " mtu 9000\n")
+    plan = await old.plan()
+    before = new.files("run")
+    with pytest.raises(ProfileFailed, match=re.escape(NETWORK_IN_USE)):
+        await actions.check_network(new.run, plan)
+    assert new.files("run") == before
+    assert not [call for call in new.calls() if call.startswith("ifreload")]
+    await actions.restore_network(new.run, plan)
+    assert await actions.check_network(new.run, plan) == ""

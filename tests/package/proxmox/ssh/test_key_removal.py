@@ -1,10 +1,12 @@
 """Finding and removing the temporary SSH key, by real shells in a directory that replaces `/`."""
 
 from pathlib import Path
+from unittest.mock import AsyncMock, Mock
 
 import pytest
+from attrs import frozen
 
-from provd.domain.errors import Invalid
+from provd.domain.errors import Invalid, JoinFailed
 from provd.proxmox.ssh import key_removal
 from support.fake_root import FakeRoot
 
@@ -91,3 +93,24 @@ def test_rejects_an_invalid_key(body: str) -> None:
     for command in (key_removal.remove_key_command, key_removal.find_key_command):
         with pytest.raises(Invalid):
             command(body)
+
+
+@frozen
+class AcceptedKey:
+    """A `HostSsh` whose host has the key in yet another place."""
+
+    node: FakeRoot
+    key = Mock(body=KEY_BODY)
+    key_expires: None = None
+
+    async def run(self, _context, action):
+        await action(self.node)
+
+
+async def test_a_key_that_still_works_is_not_reported_as_removed(node: FakeRoot) -> None:
+    node.put(KEYS2, f"{KEY}\n")
+    context = AsyncMock()
+    with pytest.raises(JoinFailed, match="still accepts provd's temporary key"):
+        await key_removal.remove_and_verify(context, AcceptedKey(node))
+    assert await find(node) == []
+    context.report.assert_not_called()
