@@ -28,8 +28,8 @@ def test_a_node_loses_nothing_by_default(tmp_path, visit, browser_errors):
 
         # A container must restart to move. Overriding that would give it up.
         open_rebuild(page)
-        expect(dialog.get_by_label("Migrate its guests")).to_be_checked()
-        expect(dialog.get_by_label("Migrate its guests")).to_be_in_viewport()
+        expect(dialog.get_by_label("Migrate them")).to_be_checked()
+        expect(dialog.get_by_label("Migrate them")).to_be_in_viewport()
         expect(page.locator("#rebuild-plan")).to_contain_text("pve3 leaves the cluster")
         expect(go).to_be_enabled()
         dialog.get_by_label("may restart: CT 100 (files)").uncheck()
@@ -50,7 +50,7 @@ def test_a_node_loses_nothing_by_default(tmp_path, visit, browser_errors):
         page.keyboard.press("Escape")
         open_rebuild(page)
         expect(page.locator("#rebuild-lost")).to_have_count(0)
-        expect(dialog.get_by_label("Migrate its guests")).to_be_checked()
+        expect(dialog.get_by_label("Migrate them")).to_be_checked()
 
         # A guest that cannot move is given up alone.
         with lab.world.cluster.edit() as state:

@@ -112,6 +112,7 @@ def test_a_guest_follows_the_recommendation_until_the_owner_decides_about_it(tmp
                 )
         keep_backups_of(101, 102)
         lab.call("POST", "/api/cluster")
+        lab.call("POST", f"/api/hosts/{host['id']}/snapshots")
         lab.do(lab.world.power_off, old)
         lab.call("POST", "/api/cluster")
         page = visit(lab, motion="reduce")
