@@ -75,7 +75,8 @@ async def test_both_accept_a_rebuilt_node_after_the_advised_command(tmp_path):
 
         second = await world.until_over(await world.rebuild(host))
         assert second["outcome"] == "done"
-        assert "REMOTE HOST IDENTIFICATION HAS CHANGED" in await run(ping)
+        # With pipelining, Ansible only reports a broken pipe if ssh needs more than 1 ms to exit.
+        assert "REMOTE HOST IDENTIFICATION HAS CHANGED" in await run(f"ANSIBLE_PIPELINING=false {ping}")
 
         await run(await advised_command(world, second))
         assert "nuc1 | SUCCESS" in await run(ping)
