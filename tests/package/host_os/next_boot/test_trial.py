@@ -8,6 +8,7 @@ import trio
 from deploy.lab.machine import kernels, packages
 from deploy.lab.machine.kernels import FIRST_KERNEL as OLD
 from deploy.lab.machine.kernels import NEW_KERNEL as NEW
+from deploy.lab.machine.programs import POWER
 from project.lab.cluster_lab import eventually
 from project.lab.node_lab import open_nodes
 from provd.cluster.drain.restart import Restart
@@ -243,7 +244,8 @@ async def test_a_simulated_node_comes_back_from_a_bad_kernel(tmp_path, defect):
         kernels.use_systemd_boot(node.root)
         kernels.break_kernel(node.root, defect)
         await arm(run, PEERS)
-        await run('"$PROVD_ROOT/usr/local/bin/reboot"')
+        # The node kills its programs, so a `reboot` might not live to exit.
+        (node.root / POWER).write_text("reboot\n")
         await eventually(lambda: any(f"in kernel {NEW}" in line for line in said))
         if defect is kernels.Defect.HANGS:
             await node.power_off()
