@@ -22,6 +22,7 @@ FILES = (
     "scenarios/homelabs/ordinary/test_lives.py",
     "scenarios/homelabs/test_lives.py",
     "scenarios/homelabs/test_seeds.py",
+    "scenarios/homelabs/test_unshown_sources.py",
     "support/invariants/",
     "project/lab/test_existing_node.py",
     "project/lab/test_homelab.py",

@@ -24,7 +24,8 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
     """Raise `ClusterFailed` if the backup is older than the one that the plan of the replacement has shown.
 
     If the plan could show none, it raises if the guest may have newer data. A newer backup than the confirmed
-    one is accepted, unless it lacks a volume of the replica. The list of guests still offers each.
+    one is accepted, unless it lacks a volume of the replica. It also raises for a newer replica that the plan
+    has not found. The list of guests still offers each.
     """
     if (planned := planned_restore(context, guest.vmid)) is None:
         return
@@ -50,6 +51,11 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
             f"the plan had the backup {shown.volume}, but {context.node} can only use the "
             f"older {backup.volume}. Check the storages with `pvesm status`. Then "
             f"`provd host guests {context.host.hostname}` offers the newest backup within reach"
+        )
+    if shown is not None and shown.was_newest and ranking.has_newer_replica and not guest.is_backup_chosen:
+        raise ClusterFailed(
+            f"the plan has not shown that its replica is newer than {backup.volume}. "
+            f"`provd host guests {context.host.hostname}` offers both"
         )
 
 

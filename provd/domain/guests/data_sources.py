@@ -92,6 +92,12 @@ class Ranking:
         replica = self.of(Source.REPLICA)
         return replica is not None and _FOR_THE_BACKUP.isdisjoint(replica.doubts)
 
+    @property
+    def has_newer_replica(self) -> bool:
+        """Whether the replica has newer data of a volume that the backup would restore."""
+        backup = self.of(Source.BACKUP)
+        return backup is not None and Doubt.NEWER_REPLICA in backup.doubts
+
     def doubts_against_restore(self, now: datetime) -> list[Doubt]:
         """Return why a replacement should not restore the backup. Unread copies only count if that is old."""
         if (backup := self.of(Source.BACKUP)) is None:

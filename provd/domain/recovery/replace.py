@@ -19,6 +19,8 @@ from provd.domain.recovery.last_node import Revival
 class ShownBackup:
     volume: str
     timestamp: int
+    was_newest: bool = False
+    """The plan knew of no newer replica, so the owner has not decided against one."""
 
 
 @frozen(kw_only=True)

@@ -10,7 +10,8 @@ from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.cluster.config_backup import ClusterEntry
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.failures import NoAnswer
-from provd.domain.guests.data_sources import awaited_servers
+from provd.domain.guests.condition import GuestCondition
+from provd.domain.guests.data_sources import awaited_servers, rank_sources
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation, Safeguards
 from provd.domain.recovery.replace import GuestRestore, NewMachine, Replacement, ShownBackup
@@ -178,7 +179,6 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
             guest.guest.unsearched and vmid not in facts.backed_up_guests
         )
         backup = guest.backup.volume if guest.backup is not None and not is_open else ""
-        shown = ShownBackup(newest.volume, int(newest.at.timestamp())) if (newest := guest.backup) else None
         was_off = guest.guest.is_off_on_purpose(stopped) and not facts.request.start_restored
         start = facts.request.start_restored or (facts.request.start_as_before and not was_off)
         # Other guests may wait for a server, so they have to learn that it has not started.
@@ -187,10 +187,17 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
             GuestRestore(
                 vmid=vmid,
                 backup=backup,
-                shown=shown,
+                shown=_shown_backup(guest.guest),
                 start=start,
                 was_off=was_off,
                 needs_all_data=needs_all_data,
             )
         )
     return restores
+
+
+def _shown_backup(guest: GuestCondition) -> ShownBackup | None:
+    if guest.backup is None:
+        return None
+    was_newest = not rank_sources(guest).has_newer_replica
+    return ShownBackup(guest.backup.volume, int(guest.backup.at.timestamp()), was_newest)

@@ -116,7 +116,7 @@ class Owner:
             notes = (check["message"] for check in plan["checks"])
             await self._obey(note.partition("When the server of the QDevice runs again")[2] for note in notes)
 
-    async def replace(self) -> None:
+    async def replace(self, **options) -> None:
         home = self.site.home
         world = self.world
         machine = self.site.machines[self.site.home.victim]
@@ -127,7 +127,7 @@ class Owner:
             wishes |= {"mac": machine.mac, "serial": machine.serial}
         plan, wishes = await self._plan("replace", wishes)
         wishes["restore_guests"] = [guest["vmid"] for guest in plan["guests"] if guest["restorable"]]
-        operation = await self.post(f"{self.path}/replace", **wishes)
+        operation = await self.post(f"{self.path}/replace", **wishes, **options)
         if machine.phase is Phase.OFF:
             host = await world.when(
                 lambda: world.call("GET", self.path),

@@ -4,7 +4,6 @@ import pytest
 import trio
 from attrs import evolve
 
-from deploy.lab.cluster.storage import contents
 from scenarios.homelabs.builder import build
 from scenarios.homelabs.generator import DAY, HOUR, Backup, Disk, Guest, Homelab, draw
 from scenarios.homelabs.judge import Judge, doubles
@@ -12,7 +11,6 @@ from scenarios.homelabs.owner import Owner
 from scenarios.homelabs.seeds import chosen_seeds
 from scenarios.homelabs.trial import findings_in
 from scenarios.recovery.faulty_programs import faulty
-from support.daemon.command import provd
 from support.timeouts import TIMEOUT
 
 
@@ -100,37 +98,3 @@ async def test_a_rescue_that_leaves_out_a_failing_backup_server_uses_the_other_c
             (101, "pve1")
         ]
         assert [*owner.failures, *doubles(state, cluster.pve), *judge.harm(state)] == []
-
-
-async def test_a_backup_with_fewer_volumes_than_the_replica_is_left_to_the_owner(tmp_path):
-    nodes = ("pve1", "pve2", "pve3")
-    disks = (Disk("rootfs", "local-zfs"), Disk("mp0", "local-zfs"))
-    # Only the new node can read its data disk, so the plan cannot show the newer backup.
-    backups = (Backup("nas", 2 * HOUR), Backup("dump", HOUR, lacks="mp0"))
-    app = Guest(vmid=100, name="app", node="pve3", kind="lxc", disks=disks, backups=backups)
-    app = evolve(app, replica="pve1", replica_age=3 * HOUR)
-    storages = dict.fromkeys(("local", "local-zfs", "tank", "dump", "nas"), nodes)
-    home = Homelab(
-        nodes=nodes, storages=storages, system="zfs", victim="pve3", failure="system_disk", guests=(app,)
-    )
-    async with build(tmp_path, home) as site:
-        owner = Owner(site)
-        world = site.world
-        await owner.connect()
-        await owner.forecast()
-        replica = contents.owned_by(world.cluster.read(), "pve1", 100)
-        await site.kill()
-        await owner.replace()
-        [unfinished] = (await world.call("GET", f"{owner.path}/leftovers"))["leftovers"]
-        assert "`provd host guests pve3` offers both" in unfinished["message"]
-
-        listed = await provd("host", "guests", "pve3", config=world.lab.configuration)
-        assert "--restore-guest 100" in listed.out
-        assert "--from-replica 100" in listed.out
-        order = ("--from-replica", "100", "--yes", "--wait")
-        done = await provd("host", "guests", "pve3", *order, config=world.lab.configuration)
-        assert done.status == 0, done.err
-        [guest] = world.cluster.read().guests
-        assert guest.status == "running"
-        assert "mp0" in guest.config
-        assert contents.owned_by(world.cluster.read(), guest.node, 100) == replica

@@ -1,5 +1,6 @@
 """A replacement restores no older backup than its plan has shown."""
 
+from contextlib import nullcontext
 from datetime import UTC, datetime, timedelta
 from unittest.mock import AsyncMock, Mock
 
@@ -94,6 +95,20 @@ async def test_a_backup_that_no_plan_has_shown_must_have_the_volumes_of_the_repl
         require_planned_age(context, found, newer)
     require_planned_age(context, evolve(found, is_backup_chosen=True), newer)
     require_planned_age(context, found, backup("nas:shown", 0))
+
+
+@pytest.mark.parametrize("was_newest", [False, True])
+async def test_a_newer_replica_only_stops_a_restore_if_the_plan_has_missed_it(parts, was_newest):
+    context = await context_on(parts, None)
+    restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), was_newest))
+    plan = Replacement(server_type="node", restores=(restore,))
+    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    shown = Backup("nas:shown", SHOWN, frozenset({"scsi1"}))
+    found = guest(100, backup=shown, replica=Replica("pve2", SHOWN + timedelta(hours=1), shown.holds))
+    found = evolve(found, volumes=[VolumeCondition("scsi1", "tank:a", Place.ABSENT)])
+    with pytest.raises(ClusterFailed, match="replica is newer") if was_newest else nullcontext():
+        require_planned_age(context, found, shown)
+    require_planned_age(context, evolve(found, is_backup_chosen=True), shown)
 
 
 @pytest.mark.parametrize(("with_final_backup", "waits"), [((), True), ((100,), False)])
