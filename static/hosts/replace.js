@@ -157,7 +157,8 @@ export function wireReplace(id) {
     const force = byId("replace-confirm").dataset.overrides.split(",").filter(Boolean);
     const snapshot = Number(form().dataset.snapshot) || undefined;
     const rescue = confirmingRescue(form());
-    const operation = await post(rescue ? `${path}?rescue=${rescue}` : path, { ...requestOf(form()), force, snapshot });
+    const request = { ...requestOf(form()), force, snapshot, newer_replicas: JSON.parse(form().dataset.newerReplicas) };
+    const operation = await post(rescue ? `${path}?rescue=${rescue}` : path, request);
     location.assign(`/ops/${operation.id}`);
   });
 }

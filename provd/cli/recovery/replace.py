@@ -243,6 +243,8 @@ def start_replacement(
         "snapshot": report["snapshot"],
         "force": [check["name"] for check in report["checks"] if check["overridable"]] if force else [],
     }
+    if "newer_replicas" in report:
+        shown["newer_replicas"] = body.get("newer_replicas", report["newer_replicas"])
     if report["cards"]:
         shown["cards"] = {card["name"]: card["mac"] for card in report["cards"] if card["mac"]}
     return client.post(path, body | shown, returns=views.OperationView)
@@ -266,10 +268,15 @@ def _plan(report: views.ReplacementView, body: Json) -> dict[str, list[str]]:
         f"{nic['name']} (was {nic['old_mac']}): {nic['mac'] or 'no network card'}" for nic in report["cards"]
     ]
     guests = [
-        f"{guest_label(guest)}: {guest['message']}" + _restore_hint(guest, body) for guest in report["guests"]
+        f"{guest_label(guest)}: {guest['message']}" + _warning(guest) + _restore_hint(guest, body)
+        for guest in report["guests"]
     ]
     disks = list(report["new_disks"].values())
     return {"Network cards": nics, "Its disks": disks, "Guests": guests}
+
+
+def _warning(guest: views.GuestFateView) -> str:
+    return f" {guest['warning']}" if guest.get("warning") and guest["restorable"] else ""
 
 
 def _restore_hint(guest: views.GuestFateView, body: Json) -> str:

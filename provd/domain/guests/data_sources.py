@@ -93,10 +93,13 @@ class Ranking:
         return replica is not None and _FOR_THE_BACKUP.isdisjoint(replica.doubts)
 
     @property
-    def has_newer_replica(self) -> bool:
-        """Whether the replica has newer data of a volume that the backup would restore."""
+    def newer_replica_timestamp(self) -> int:
+        """Return the replica's time if it has newer data of a volume that the backup would restore, or 0."""
         backup = self.of(Source.BACKUP)
-        return backup is not None and Doubt.NEWER_REPLICA in backup.doubts
+        replica = self.of(Source.REPLICA)
+        if backup is None or replica is None or replica.at is None:
+            return 0
+        return int(replica.at.timestamp()) if Doubt.NEWER_REPLICA in backup.doubts else 0
 
     def doubts_against_restore(self, now: datetime) -> list[Doubt]:
         """Return why a replacement should not restore the backup. Unread copies only count if that is old."""

@@ -19,8 +19,10 @@ from provd.domain.recovery.last_node import Revival
 class ShownBackup:
     volume: str
     timestamp: int
-    was_newest: bool = False
-    """The plan knew of no newer replica, so the owner has not decided against one."""
+    declined_replica: int | None = None
+    """The timestamp of the newer replica of which the plan has warned, or 0. None: not recorded."""
+    newer_in_replica: tuple[str, ...] = ()
+    """The keys of the volumes in a newer replica that provd has seen, and the owner has not declined."""
 
 
 @frozen(kw_only=True)

@@ -58,6 +58,8 @@ class ReplaceRequest:
     """Let provd give quorum back to the rest of the cluster, as in a cluster of two."""
     restore_guests: tuple[int, ...] = ()
     """Restore these guests from their backups. A dry run shows which ones are `restorable`."""
+    newer_replicas: Mapping[str, int] | None = None
+    """From the confirmed dry run. If provd finds a newer replica than those, it leaves the choice to you."""
     start_restored: bool = False
     """Start those guests, unless their backups lack a volume. Servers start without this."""
     start_as_before: bool = False

@@ -61,6 +61,15 @@ class GuestPrediction:
             and not rank_sources(found.guest).doubts_against_restore(now)
         )
 
+    @property
+    def newer_replicas(self) -> dict[str, int]:
+        """Return the timestamp of each replica that is newer than its guest's backup, by the guest's ID."""
+        return {
+            str(found.guest.vmid): timestamp
+            for found in self.recoveries
+            if (timestamp := rank_sources(found.guest).newer_replica_timestamp)
+        }
+
     def final_backup(self, found: GuestRecovery) -> str:
         """Return the name of the guest's final backup, or "" if none exists or the guest has moved."""
         backed_up_guest = self.backed_up_guests.get(found.guest.vmid)

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Sequence
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import HostIdentity
@@ -10,8 +10,8 @@ from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.cluster.config_backup import ClusterEntry
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.failures import NoAnswer
-from provd.domain.guests.condition import GuestCondition
 from provd.domain.guests.data_sources import awaited_servers, rank_sources
+from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation, Safeguards
 from provd.domain.recovery.replace import GuestRestore, NewMachine, Replacement, ShownBackup
@@ -173,10 +173,12 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
             raise Invalid(f"provd found no guest {vmid} of {facts.name}", "restore_guests")
         if not facts.prediction.can_restore(guest):
             raise Invalid(f"provd does not restore {guest.guest.label}. {guest.message}", "restore_guests")
+        shown = _shown_backup(guest, facts.request)
+        may_need_replica = shown is not None and shown.newer_in_replica
         # A server that is down, or a data disk of the node, can have a newer one. Without a name, a guest
         # with a final backup would get that one, even if it is gone.
         is_open = awaited_servers(guest.guest) or (
-            guest.guest.unsearched and vmid not in facts.backed_up_guests
+            (guest.guest.unsearched or may_need_replica) and vmid not in facts.backed_up_guests
         )
         backup = guest.backup.volume if guest.backup is not None and not is_open else ""
         was_off = guest.guest.is_off_on_purpose(stopped) and not facts.request.start_restored
@@ -187,7 +189,7 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
             GuestRestore(
                 vmid=vmid,
                 backup=backup,
-                shown=_shown_backup(guest.guest),
+                shown=shown,
                 start=start,
                 was_off=was_off,
                 needs_all_data=needs_all_data,
@@ -196,8 +198,15 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
     return restores
 
 
-def _shown_backup(guest: GuestCondition) -> ShownBackup | None:
-    if guest.backup is None:
+def _shown_backup(recovery: GuestRecovery, request: ReplaceRequest) -> ShownBackup | None:
+    if (backup := recovery.backup) is None:
         return None
-    was_newest = not rank_sources(guest).has_newer_replica
-    return ShownBackup(guest.backup.volume, int(guest.backup.at.timestamp()), was_newest)
+    guest = recovery.guest
+    if request.newer_replicas is None:
+        declined = rank_sources(guest).newer_replica_timestamp
+    else:
+        declined = max(request.newer_replicas.get(str(guest.vmid), 0), 0)
+    shown = ShownBackup(backup.volume, int(backup.at.timestamp()), declined)
+    if guest.replica is not None and int(guest.replica.at.timestamp()) > max(shown.timestamp, declined):
+        return evolve(shown, newer_in_replica=tuple(sorted(guest.replica.holds)))
+    return shown

@@ -123,6 +123,8 @@ class ReplacementView(TypedDict):
     new_disks: Mapping[str, str]
     """Its disks, by serial number."""
     guests: Sequence[GuestFateView]
+    newer_replicas: Mapping[str, int]
+    """By guest ID, the Unix time of each replica that is newer than the backup. Send it with the start."""
     recommended_guests: Sequence[int]
     """The `restore_guests` that provd recommends: those whose backup is their best source."""
     needs_word: bool
@@ -172,6 +174,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
             if (serial := stable_name(disk, disks))
         },
         "guests": [_guest_recovery_view(facts, guest, marks) for guest in facts.prediction.recoveries],
+        "newer_replicas": facts.prediction.newer_replicas,
         "recommended_guests": facts.prediction.recommended(report.at),
         "needs_word": not is_alive and facts.life.power is not PowerState.OFF and not facts.last_node,
         "last_node": facts.last_node is not None and not is_alive and not facts.last_node.running,

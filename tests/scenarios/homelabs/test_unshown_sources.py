@@ -1,4 +1,6 @@
-"""After the installation, a replacement finds a backup or replica that its plan could not show."""
+"""A replacement finds a backup or replica that its plan could not show."""
+
+from functools import partial
 
 import pytest
 import trio
@@ -95,3 +97,26 @@ async def test_a_guest_stays_off_whose_newer_backup_lacks_a_volume_of_the_shown_
         assert task["came_without"] == ["mp0"]
         [shown] = before["nas"]
         assert f"{shown} has mp0. Protect it from pruning" in str(await world.call("GET", "/api/activity"))
+
+
+@pytest.mark.simulated
+@pytest.mark.parametrize("is_in_plan", [False, True])
+async def test_the_command_only_declines_a_replica_of_which_it_has_warned(tmp_path, is_in_plan):
+    async with build(tmp_path, homelab(COMPLETE, mp0="local", replica="pve1", replica_age=HOUR)) as site:
+        world = site.world
+        owner = await owner_of_dead_node(site)
+        command = ("host", "replace", "pve3", "--restore-guest", "100", "--old-system-is-off", "--yes")
+        # The dry run reads the replicas first, and then the start. One of them fails.
+        fault = f'mkdir "$PROVD_ROOT/was-read" 2>/dev/null {"||" if is_in_plan else "&&"} exit 1'
+        with faulty(site.machines["pve1"].root, "zfs", "list?-H?-t?snapshot?-o?name", fault):
+            started = await provd(*command, config=world.lab.configuration)
+        assert started.status == 0, started.err
+        assert ("Its replica is newer" in " ".join(started.err.split())) == is_in_plan
+
+        read_host = partial(world.call, "GET", owner.path)
+        await world.when(read_host, lambda host: host["state"] == "pxe_ready", pause=0.4)
+        world.power_on(site.machines["pve3"])
+        await world.when(read_host, lambda host: host["operation_id"] is None, pause=2)
+        if not is_in_plan:
+            await choose(owner, "--restore-guest", "100")
+        assert len(contents.owned_by(world.cluster.read(), "pve3", 100)) == 2

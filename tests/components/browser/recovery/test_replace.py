@@ -51,7 +51,9 @@ def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screens
         screenshots.observe(page, "replace")
         dialog.get_by_label("Lower the expected votes").check()
         dialog.get_by_label("To erase, type pve2").fill("pve2")
-        go.click()
+        with page.expect_request("**/replace") as start:
+            go.click()
+        assert start.value.post_data_json["newer_replicas"] == {}
         page.wait_for_url("**/ops/1")
         assert lab.until(host, "pxe_ready")["mac"] == new.mac
         compare(page)

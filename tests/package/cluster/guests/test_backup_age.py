@@ -97,18 +97,35 @@ async def test_a_backup_that_no_plan_has_shown_must_have_the_volumes_of_the_repl
     require_planned_age(context, found, backup("nas:shown", 0))
 
 
-@pytest.mark.parametrize("was_newest", [False, True])
-async def test_a_newer_replica_only_stops_a_restore_if_the_plan_has_missed_it(parts, was_newest):
+@pytest.mark.parametrize(
+    ("declined", "stops"),
+    [(None, False), (0, True), (int(SHOWN.timestamp()) + 60, True), (int(SHOWN.timestamp()) + 3600, False)],
+)
+async def test_a_newer_replica_only_stops_a_restore_if_the_plan_has_missed_it(parts, declined, stops):
     context = await context_on(parts, None)
-    restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), was_newest))
+    restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), declined))
     plan = Replacement(server_type="node", restores=(restore,))
     await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
     shown = Backup("nas:shown", SHOWN, frozenset({"scsi1"}))
     found = guest(100, backup=shown, replica=Replica("pve2", SHOWN + timedelta(hours=1), shown.holds))
     found = evolve(found, volumes=[VolumeCondition("scsi1", "tank:a", Place.ABSENT)])
-    with pytest.raises(ClusterFailed, match="replica is newer") if was_newest else nullcontext():
+    with pytest.raises(ClusterFailed, match="replica is newer") if stops else nullcontext():
         require_planned_age(context, found, shown)
     require_planned_age(context, evolve(found, is_backup_chosen=True), shown)
+
+
+async def test_a_newer_replica_still_counts_when_it_cannot_be_read(parts):
+    context = await context_on(parts, None)
+    restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), 0, ("scsi1",)))
+    plan = Replacement(server_type="node", restores=(restore,))
+    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    shown = Backup("nas:shown", SHOWN, frozenset({"scsi1"}))
+    lost = evolve(guest(100, backup=shown), volumes=[VolumeCondition("scsi1", "tank:a", Place.ABSENT)])
+    with pytest.raises(ClusterFailed, match="cannot read that now"):
+        require_planned_age(context, lost, shown)
+    require_planned_age(context, evolve(lost, is_backup_chosen=True), shown)
+    kept = evolve(lost, volumes=[VolumeCondition("scsi1", "tank:a", Place.PRESENT)])
+    require_planned_age(context, kept, shown)
 
 
 @pytest.mark.parametrize(("with_final_backup", "waits"), [((), True), ((100,), False)])
