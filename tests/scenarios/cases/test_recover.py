@@ -382,7 +382,7 @@ async def test_the_restore_of_an_old_backup_names_the_storage_that_provd_could_n
         await owner.type_at("pve1", "pct start 100")
 
 
-@pytest.mark.parametrize("doubt", ["", "restart", "sign of life"])
+@pytest.mark.parametrize("doubt", ["", "restart", pytest.param("sign of life", marks=pytest.mark.simulated)])
 async def test_the_dialog_of_the_replacement_keeps_the_confirmation_of_the_rescue(
     tmp_path, monkeypatch, doubt
 ):
