@@ -35,6 +35,7 @@ from hypercorn.typing import (
     ASGISendCallable,
     ASGISendEvent,
     ConnectionState,
+    HTTPScope,
     LifespanState,
     Scope,
 )
@@ -237,8 +238,7 @@ class Connection(TCPServer):
 
     async def _answer(self, scope: Scope, receive: ASGIReceiveCallable, send: ASGISendCallable) -> None:
         """Run the app for one request, with workarounds between it and Hypercorn."""
-        # Only paths are valid targets (RFC 9112 §3.2): Quart fails for an empty path.
-        if scope["type"] != "http" or not scope["path"].startswith("/"):
+        if scope["type"] != "http" or not can_be_routed(scope):
             await send({"type": "http.response.start", "status": 400, "headers": [(b"content-length", b"0")]})
             await send({"type": "http.response.body", "body": b"", "more_body": False})
             return
@@ -369,6 +369,19 @@ def client_address(stream: trio.SocketStream | TlsStream) -> Address:
     return plain_address(host), port
 
 
+def can_be_routed(scope: HTTPScope) -> bool:
+    """Whether the target is a path, and the host a valid name (RFC 9112 §3.2).
+
+    For an empty path or a name like `a..b`, Quart fails outside its error handlers.
+    """
+    name = dict(scope["headers"]).get(b"host", b"").partition(b":")[0]
+    try:
+        name.decode("ascii").encode("idna")
+    except UnicodeError:
+        return False
+    return scope["path"].startswith("/")
+
+
 def announces_body(headers: Iterable[tuple[bytes, bytes]]) -> bool:
     """Whether these request headers announce a body (RFC 9112 §6.3)."""
     return any(
@@ -407,9 +420,11 @@ class Http1(H11Protocol):
 
     async def _create_stream(self, request: h11.Request) -> None:
         """Start to handle a request without its Upgrade header, so that it never becomes a WebSocket."""
+        # Hypercorn takes "head" for HEAD and drops the body, which h11 still expects.
+        is_misspelt_head = request.method != b"HEAD" and request.method.upper() == b"HEAD"
         await super()._create_stream(
             h11.Request(
-                method=request.method,
+                method=b"GET" if is_misspelt_head else request.method,
                 target=request.target,
                 headers=[(name, value) for name, value in request.headers if name != b"upgrade"],
                 http_version=request.http_version,

@@ -111,6 +111,7 @@ KILLERS = [
     b"GET / HTTP/1.1\r\nHost: \xff\r\n\r\n",
     b"GET / HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: upgrade\r\n"
     b"Sec-WebSocket-Key: x\r\nSec-WebSocket-Version: 13\r\n\r\n\x81\x05hello",
+    b"GET / HTTP/1.1\r\nHost: provd..lan\r\n\r\n",
     b"GET ?x HTTP/1.1\r\nHost: provd.lan\r\n\r\n",
     b"GET //[::1 HTTP/1.1\r\nHost: provd.lan\r\n\r\n",
     b"GET http://[ HTTP/1.1\r\nHost: provd.lan\r\n\r\n",
@@ -260,7 +261,8 @@ async def test_broken_requests_do_not_stop_the_server(tmp_path: Path) -> None:
             process.kill()
         with trio.move_on_after(TIMEOUT, shield=True):
             await process.wait()
-    assert "Traceback" not in errors.read_text(errors="replace")
+    logged = errors.read_text(errors="replace")
+    assert "Traceback" not in logged, logged
 
 
 if __name__ == "__main__":

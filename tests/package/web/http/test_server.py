@@ -346,6 +346,18 @@ async def test_rejects_other_request_targets(target: bytes) -> None:
         assert answer.startswith(b"HTTP/1.1 400")
 
 
+@pytest.mark.parametrize(
+    ("method", "host", "status"), [("GET", "a..b", 400), ("GET", "a" * 64, 400), ("head", "x", 200)]
+)
+async def test_an_odd_host_or_method_logs_no_traceback(method, host, status, caplog):
+    async with served(Site().app) as address:
+        answer = await ask(
+            address, f"{method} / HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n".encode()
+        )
+    assert answer.startswith(f"HTTP/1.1 {status}".encode())
+    assert "Traceback" not in caplog.text
+
+
 async def test_the_client_with_the_most_connections_loses_one(monkeypatch: pytest.MonkeyPatch) -> None:
     """The one that has been idle longest. Everyone else is served."""
     monkeypatch.setattr(server, "MOST_CONNECTIONS", 4)
