@@ -86,6 +86,27 @@ def test_names_the_program_that_has_ended_and_keeps_the_log(tmp_path, program, s
     assert set(tmp_path.iterdir()) == {tmp_path / "bin", log}
 
 
+def test_notices_a_program_that_ends_right_after_it_was_seen_running(tmp_path):
+    os.mkfifo(pipe := tmp_path / "may-end")
+    python = f"""#!/bin/sh
+        case "$2 $3" in
+            "deploy.lab install") read -r _ <"{pipe}"; exit 1;;
+            "provd serve" | "deploy.lab run") exec sleep 3600;;
+        esac"""
+    # `jobs` marks the ended job as reported, which bash can also do by itself.
+    slow_kill = f"""kill() {{
+            builtin kill "$@" || return
+            [ "$*" = "-0 $ready" ] || return 0
+            echo >"{pipe}"
+            while builtin kill "$@"; do :; done
+            jobs >/dev/null
+        }}"""
+    write_file(tmp_path / "bin/python", python, 0o755)
+    write_file(tmp_path / "bashrc", slow_kill)
+    messages = failed_demo(tmp_path, "--once", PROVD_VENV=str(tmp_path), BASH_ENV=str(tmp_path / "bashrc"))
+    assert "the installation did not finish" in messages
+
+
 def test_a_single_run_takes_a_port_that_no_outgoing_connection_gets(tmp_path):
     python = f"""#!/bin/sh
         case "$2 $3" in "deploy.lab check") echo "$@" >&2; exit 1;; esac
