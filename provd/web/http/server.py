@@ -40,6 +40,8 @@ from hypercorn.typing import (
     Scope,
 )
 from hypercorn.utils import parse_socket_addr
+from werkzeug.exceptions import BadRequest
+from werkzeug.sansio.utils import get_host
 
 from provd.domain.errors import ConfigError, InUse
 from provd.system.http.local_socket import connected_user
@@ -370,14 +372,14 @@ def client_address(stream: trio.SocketStream | TlsStream) -> Address:
 
 
 def can_be_routed(scope: HTTPScope) -> bool:
-    """Whether the target is a path, and the host a valid name (RFC 9112 §3.2).
+    """Whether the target is a path, and Werkzeug can use or ignore the host name.
 
     For an empty path or a name like `a..b`, Quart fails outside its error handlers.
     """
-    name = dict(scope["headers"]).get(b"host", b"").partition(b":")[0]
+    header = dict(scope["headers"]).get(b"host", b"").decode("latin-1")
     try:
-        name.decode("ascii").encode("idna")
-    except UnicodeError:
+        get_host(scope["scheme"], header).partition(":")[0].encode("idna")
+    except (UnicodeError, BadRequest):
         return False
     return scope["path"].startswith("/")
 

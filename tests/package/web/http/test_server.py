@@ -347,7 +347,8 @@ async def test_rejects_other_request_targets(target: bytes) -> None:
 
 
 @pytest.mark.parametrize(
-    ("method", "host", "status"), [("GET", "a..b", 400), ("GET", "a" * 64, 400), ("head", "x", 200)]
+    ("method", "host", "status"),
+    [("GET", "a..b", 400), ("GET", "a" * 64, 400), ("GET", "büro", 200), ("head", "x", 200)],
 )
 async def test_an_odd_host_or_method_logs_no_traceback(method, host, status, caplog):
     async with served(Site().app) as address:
