@@ -28,8 +28,9 @@ def from_row(row: sqlite3.Row, kind: type[T], /, **given: object) -> T:
 
     Other columns are ignored. Raises `IndexError` if one is missing, except in an `UnmigratedRow`.
     """
+    old_columns = row.keys() if isinstance(row, UnmigratedRow) else None
     for name, column, field_type, convert in _conversions(cast("type", kind), frozenset(given)):
-        if isinstance(row, UnmigratedRow) and column not in dict(row):
+        if old_columns is not None and column not in old_columns:
             continue
         given[name] = None if (value := row[column]) is None else convert(value, field_type)
     return kind(**given)
