@@ -5,10 +5,11 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.guests.condition import Backup, GuestCondition, split_volumes
 from provd.domain.guests.data_sources import Doubt, Source, rank_sources
 from provd.domain.operations import Kind
-from provd.domain.recovery.replace import GuestRestore, ShownBackup
+from provd.domain.recovery.replace import GuestRestore
 from provd.domain.text.wording import listed
 from provd.operations.context import Context
 from provd.store.database import now
+from provd.store.guests import final_backup
 from provd.store.recovery import replace
 
 
@@ -25,7 +26,7 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
 
     If the plan could show none, it raises if the guest may have newer data. A newer backup than the confirmed
     one is accepted, unless it lacks a volume of the replica. It also raises for a newer replica that the plan
-    has not warned of. The list of guests still offers each.
+    has not warned of, except against a final backup. The owner's own orders are not checked.
     """
     if (planned := planned_restore(context, guest.vmid)) is None:
         return
@@ -52,24 +53,23 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
             f"older {backup.volume}. Check the storages with `pvesm status`. Then "
             f"`provd host guests {context.host.hostname}` offers the newest backup within reach"
         )
-    if shown is not None and not guest.is_backup_chosen:
-        _require_no_newer_replica(guest, backup, shown, context.host.hostname)
-
-
-def _require_no_newer_replica(
-    guest: GuestCondition, backup: Backup, shown: ShownBackup, hostname: str
-) -> None:
-    declined = shown.declined_replica
-    if declined is not None and rank_sources(guest).newer_replica_timestamp > declined:
+    if shown is None or _is_final_backup(context, guest.vmid, backup):
+        return
+    if shown.declined_replica is not None and ranking.newer_replica_timestamp > shown.declined_replica:
         raise ClusterFailed(
             f"its replica is newer than {backup.volume}, and the plan has not warned of that. "
-            f"`provd host guests {hostname}` offers both"
+            f"`provd host guests {context.host.hostname}` offers that replica"
         )
     if guest.replica is None and set(shown.newer_in_replica).intersection(split_volumes(guest).restored):
         raise ClusterFailed(
             f"it had a replica that is newer than {shown.volume}, but provd cannot read that now. "
-            f"`provd host guests {hostname}` searches again, and offers what it finds"
+            f"`provd host guests {context.host.hostname}` searches again, and offers what it finds"
         )
+
+
+def _is_final_backup(context: Context, vmid: int, backup: Backup) -> bool:
+    backed_up = context.store.read(lambda db: final_backup.of(db, context.host_id))
+    return vmid in backed_up and backed_up[vmid].backup == backup.volume
 
 
 async def warn_of_unread_storages(context: Context, guest: GuestCondition) -> None:

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Sequence
 
-from attrs import evolve, frozen
+from attrs import frozen
 
 from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import HostIdentity
@@ -10,7 +10,7 @@ from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.cluster.config_backup import ClusterEntry
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.failures import NoAnswer
-from provd.domain.guests.data_sources import awaited_servers, rank_sources
+from provd.domain.guests.data_sources import awaited_servers, replicated_after
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation, Safeguards
@@ -167,18 +167,19 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
         if isinstance(facts.guests, NoAnswer)
         else {recovery.guest.vmid: recovery for recovery in facts.guests}
     )
+    warned_of = facts.request.newer_replicas
+    if warned_of is None:
+        warned_of = facts.prediction.newer_replicas
     restores = []
     for vmid in dict.fromkeys(facts.request.restore_guests):
         if (guest := recoveries.get(vmid)) is None:
             raise Invalid(f"provd found no guest {vmid} of {facts.name}", "restore_guests")
         if not facts.prediction.can_restore(guest):
             raise Invalid(f"provd does not restore {guest.guest.label}. {guest.message}", "restore_guests")
-        shown = _shown_backup(guest, facts.request)
-        may_need_replica = shown is not None and shown.newer_in_replica
         # A server that is down, or a data disk of the node, can have a newer one. Without a name, a guest
         # with a final backup would get that one, even if it is gone.
         is_open = awaited_servers(guest.guest) or (
-            (guest.guest.unsearched or may_need_replica) and vmid not in facts.backed_up_guests
+            guest.guest.unsearched and vmid not in facts.backed_up_guests
         )
         backup = guest.backup.volume if guest.backup is not None and not is_open else ""
         was_off = guest.guest.is_off_on_purpose(stopped) and not facts.request.start_restored
@@ -189,7 +190,7 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
             GuestRestore(
                 vmid=vmid,
                 backup=backup,
-                shown=shown,
+                shown=_shown_backup(guest, warned_of.get(str(vmid), 0)),
                 start=start,
                 was_off=was_off,
                 needs_all_data=needs_all_data,
@@ -198,15 +199,9 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
     return restores
 
 
-def _shown_backup(recovery: GuestRecovery, request: ReplaceRequest) -> ShownBackup | None:
+def _shown_backup(recovery: GuestRecovery, declined_replica: int) -> ShownBackup | None:
     if (backup := recovery.backup) is None:
         return None
-    guest = recovery.guest
-    if request.newer_replicas is None:
-        declined = rank_sources(guest).newer_replica_timestamp
-    else:
-        declined = max(request.newer_replicas.get(str(guest.vmid), 0), 0)
-    shown = ShownBackup(backup.volume, int(backup.at.timestamp()), declined)
-    if guest.replica is not None and int(guest.replica.at.timestamp()) > max(shown.timestamp, declined):
-        return evolve(shown, newer_in_replica=tuple(sorted(guest.replica.holds)))
-    return shown
+    timestamp = int(backup.at.timestamp())
+    newer = replicated_after(recovery.guest, max(timestamp, declined_replica))
+    return ShownBackup(backup.volume, timestamp, max(declined_replica, 0), tuple(sorted(newer)))

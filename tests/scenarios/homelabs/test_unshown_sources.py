@@ -39,7 +39,7 @@ async def choose(owner, *order):
     """Follow the advice of the replacement, and return the guest."""
     world = owner.world
     [unfinished] = (await world.call("GET", f"{owner.path}/leftovers"))["leftovers"]
-    assert "`provd host guests pve3` offers both" in unfinished["message"]
+    assert "`provd host guests pve3`" in unfinished["message"]
     listed = await provd("host", "guests", "pve3", config=world.lab.configuration)
     assert "--restore-guest 100" in listed.out
     assert "--from-replica 100" in listed.out
@@ -81,6 +81,25 @@ async def test_a_newer_replica_with_fewer_volumes_is_left_to_the_owner(tmp_path,
         guest = await choose(owner, *order.split())
         assert (guest.node, guest.lost) == (node, [])
         assert contents.owned_by(world.cluster.read(), "pve1", 100) == replica
+
+
+async def test_a_newer_replica_that_was_out_of_reach_for_the_restore_can_be_chosen_later(tmp_path):
+    async with build(tmp_path, homelab(COMPLETE, mp0="local", replica="pve1", replica_age=HOUR)) as site:
+        world = site.world
+        replica = contents.owned_by(world.cluster.read(), "pve1", 100)
+        owner = await owner_of_dead_node(site)
+        read_host = partial(world.call, "GET", owner.path)
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(partial(owner.replace, newer_replicas={}))
+            await world.when(read_host, lambda host: host["operation_id"])
+            with faulty(site.machines["pve1"].root, "zfs", "list?-H?-t?snapshot?-o?name", "exit 1"):
+                await world.when(read_host, lambda host: host["operation_id"] is None, pause=2)
+        assert "cannot read that now" in str(await world.call("GET", f"{owner.path}/leftovers"))
+        assert not contents.owned_by(world.cluster.read(), "pve3", 100)
+
+        guest = await choose(owner, "--from-replica", "100", "--accept-missing")
+        assert guest.status == "running"
+        assert contents.owned_by(world.cluster.read(), guest.node, 100) == replica
 
 
 async def test_a_guest_stays_off_whose_newer_backup_lacks_a_volume_of_the_shown_one(tmp_path):

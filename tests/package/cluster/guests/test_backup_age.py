@@ -25,6 +25,14 @@ from provd.store.guests import final_backup
 from provd.store.recovery import replace
 
 SHOWN = datetime(2026, 1, 1, tzinfo=UTC)
+REPLICATED = GuestCondition(
+    vmid=100,
+    kind="qemu",
+    node="pve1",
+    volumes=[VolumeCondition("scsi1", "tank:a", Place.ABSENT)],
+    backup=Backup("nas:shown", SHOWN, frozenset({"scsi1"})),
+    replica=Replica("pve2", SHOWN + timedelta(hours=1), frozenset({"scsi1"})),
+)
 
 
 def backup(volume, hours):
@@ -35,10 +43,16 @@ def guest(vmid, **seen):
     return GuestCondition(vmid=vmid, kind="qemu", node="pve1", volumes=(), **seen)
 
 
-async def test_an_old_backup_that_no_plan_has_shown_waits_for_a_storage_that_is_away(parts):
+async def replacement(parts, **restore):
+    """Return the context of a replacement that has planned this restore of guest 100."""
     context = await context_on(parts, None)
-    plan = Replacement(server_type="node", restores=(GuestRestore(vmid=100),))
+    plan = Replacement(server_type="node", restores=(GuestRestore(vmid=100, **restore),))
     await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    return context
+
+
+async def test_an_old_backup_that_no_plan_has_shown_waits_for_a_storage_that_is_away(parts):
+    context = await replacement(parts)
     old, fresh = (Backup("nas:a", now() - timedelta(hours=hours), frozenset()) for hours in (900, 9))
     unsure = guest(100, backup=old, unsearched=["usb"])
     with pytest.raises(ClusterFailed, match=r"newer data than nas:a.*provd host guests pve1"):
@@ -49,10 +63,7 @@ async def test_an_old_backup_that_no_plan_has_shown_waits_for_a_storage_that_is_
 
 
 async def test_only_the_owner_can_order_an_older_backup(parts):
-    context = await context_on(parts, None)
-    restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp())))
-    plan = Replacement(server_type="node", restores=(restore,))
-    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    context = await replacement(parts, shown=ShownBackup("nas:shown", int(SHOWN.timestamp())))
     with pytest.raises(ClusterFailed, match=r"nas:shown.*usb:old.*provd host guests pve1"):
         require_planned_age(context, guest(100), backup("usb:old", -2))
     require_planned_age(context, guest(100), backup("usb:new", 2))
@@ -84,10 +95,7 @@ async def test_the_list_of_guests_offers_the_backup_within_reach(lab):
 
 
 async def test_a_backup_that_no_plan_has_shown_must_have_the_volumes_of_the_replica(parts):
-    context = await context_on(parts, None)
-    restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp())))
-    plan = Replacement(server_type="node", restores=(restore,))
-    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    context = await replacement(parts, shown=ShownBackup("nas:shown", int(SHOWN.timestamp())))
     newer = backup("pbs:new", 2)
     found = guest(100, backup=newer, replica=Replica("pve2", SHOWN, frozenset({"scsi1"})))
     found = evolve(found, volumes=[VolumeCondition("scsi1", "tank:a", Place.ABSENT)])
@@ -102,28 +110,27 @@ async def test_a_backup_that_no_plan_has_shown_must_have_the_volumes_of_the_repl
     [(None, False), (0, True), (int(SHOWN.timestamp()) + 60, True), (int(SHOWN.timestamp()) + 3600, False)],
 )
 async def test_a_newer_replica_only_stops_a_restore_if_the_plan_has_missed_it(parts, declined, stops):
-    context = await context_on(parts, None)
-    restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), declined))
-    plan = Replacement(server_type="node", restores=(restore,))
-    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
-    shown = Backup("nas:shown", SHOWN, frozenset({"scsi1"}))
-    found = guest(100, backup=shown, replica=Replica("pve2", SHOWN + timedelta(hours=1), shown.holds))
-    found = evolve(found, volumes=[VolumeCondition("scsi1", "tank:a", Place.ABSENT)])
+    context = await replacement(parts, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), declined))
     with pytest.raises(ClusterFailed, match="replica is newer") if stops else nullcontext():
-        require_planned_age(context, found, shown)
-    require_planned_age(context, evolve(found, is_backup_chosen=True), shown)
+        require_planned_age(context, REPLICATED, REPLICATED.backup)
+
+
+@pytest.mark.parametrize(("final", "stops"), [("nas:shown", False), ("nas:gone", True), ("", True)])
+async def test_only_a_final_backup_is_restored_despite_a_missed_replica(parts, final, stops):
+    context = await replacement(parts, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), 0))
+    backed_up = BackedUpGuest(vmid=100, kind="qemu", backup=final)
+    await parts.store.write(lambda db: final_backup.put(db, context.host_id, backed_up))
+    found = evolve(REPLICATED, is_backup_chosen=True)
+    with pytest.raises(ClusterFailed, match="replica is newer") if stops else nullcontext():
+        require_planned_age(context, found, found.backup)
 
 
 async def test_a_newer_replica_still_counts_when_it_cannot_be_read(parts):
-    context = await context_on(parts, None)
-    restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), 0, ("scsi1",)))
-    plan = Replacement(server_type="node", restores=(restore,))
-    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
-    shown = Backup("nas:shown", SHOWN, frozenset({"scsi1"}))
-    lost = evolve(guest(100, backup=shown), volumes=[VolumeCondition("scsi1", "tank:a", Place.ABSENT)])
+    context = await replacement(parts, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), 0, ("scsi1",)))
+    shown = REPLICATED.backup
+    lost = evolve(REPLICATED, replica=None, is_backup_chosen=True)
     with pytest.raises(ClusterFailed, match="cannot read that now"):
         require_planned_age(context, lost, shown)
-    require_planned_age(context, evolve(lost, is_backup_chosen=True), shown)
     kept = evolve(lost, volumes=[VolumeCondition("scsi1", "tank:a", Place.PRESENT)])
     require_planned_age(context, kept, shown)
 
@@ -132,9 +139,7 @@ async def test_a_newer_replica_still_counts_when_it_cannot_be_read(parts):
 async def test_an_incomplete_guest_only_waits_where_it_stays_on_the_list(
     parts, monkeypatch, with_final_backup, waits
 ):
-    context = await context_on(parts, None)
-    plan = Replacement(server_type="node", restores=(GuestRestore(vmid=100, needs_all_data=True),))
-    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    context = await replacement(parts, needs_all_data=True)
     monkeypatch.setattr(actions.final_backup, "of", lambda *_: with_final_backup)
     monkeypatch.setattr(actions.guest_orders, "of", lambda *_: [Mock(came_without=("mp0",))])
     assert actions.GuestActions(context, Mock(), Mock(vmid=100), False).waits_for_consent() == waits
@@ -144,11 +149,9 @@ async def test_an_incomplete_guest_only_waits_where_it_stays_on_the_list(
 async def test_the_later_of_a_final_backup_and_a_replacement_names_the_backup(
     parts, operations_later, chosen
 ):
-    context = await context_on(parts, None)
-    plan = Replacement(server_type="node", restores=(GuestRestore(vmid=100, backup="nas:planned"),))
+    context = await replacement(parts, backup="nas:planned")
     final = BackedUpGuest(
         vmid=100, kind="qemu", backup="nas:final", backed_up_in=f"{context.operation.id + operations_later}-0"
     )
-    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
     await parts.store.write(lambda db: final_backup.put(db, context.host_id, final))
     assert [order.backup for order in chosen_orders(context)] == [chosen]

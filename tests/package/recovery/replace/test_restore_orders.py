@@ -38,12 +38,12 @@ def test_the_owner_can_decide_against_a_newer_replica(warned_of):
     ("rootfs", "warned_of"),
     [(Place.DATA_DISK, None), (Place.ABSENT, {}), (Place.ABSENT, {"100": REPLICATED_AT - 60})],
 )
-def test_the_choice_stays_open_if_the_plan_has_not_warned_of_this_replica(rootfs, warned_of):
+def test_a_replica_is_not_declined_if_the_plan_has_not_warned_of_it(rootfs, warned_of):
     restore = order(rootfs, newer_replicas=warned_of)
-    assert restore.backup == ""
+    assert restore.backup == BACKUP.volume
     assert restore.shown.declined_replica < REPLICATED_AT
     assert restore.shown.newer_in_replica == ("rootfs",)
 
 
 def test_a_backup_that_cannot_be_restored_yet_was_not_shown():
-    assert _shown_backup(recovery(Place.UNREACHABLE), dead().request) is None
+    assert _shown_backup(recovery(Place.UNREACHABLE), 0) is None
