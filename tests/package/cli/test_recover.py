@@ -104,6 +104,19 @@ def test_a_confirmation_ends_when_the_node_was_online_meanwhile(monkeypatch, out
     assert ("old_system_is_off" in shown.call_args.args[1]) == is_confirmed
 
 
+def test_it_declines_no_replica_for_the_guests_that_it_has_chosen(monkeypatch):
+    report = {"guests": [], "cards": [], "hostname": "pve1", "snapshot": 1}
+    report |= {"recommended_guests": [100], "newer_replicas": {"100": 5}}
+    monkeypatch.setattr(Recovery, "_was_back", lambda _: False)
+    monkeypatch.setattr(Recovery, "_next_step", lambda _: answer("replace", "offline"))
+    monkeypatch.setattr(Recovery, "_follow", Mock())
+    monkeypatch.setattr(replace, "check_replacement", lambda *_: report)
+    monkeypatch.setattr(replace, "show_replacement", Mock())
+    client = Mock(get=lambda *_, **__: {"off_at": None})
+    recovery(client)._replace(answer("replace", "offline"))
+    assert client.post.call_args.args[1]["newer_replicas"] == {}
+
+
 @pytest.mark.parametrize(
     ("planned", "options", "stops"),
     [
