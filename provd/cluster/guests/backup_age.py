@@ -53,16 +53,22 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
             f"older {backup.volume}. Check the storages with `pvesm status`. Then "
             f"`provd host guests {context.host.hostname}` offers the newest backup within reach"
         )
-    if shown is None or _is_final_backup(context, guest.vmid, backup):
+    if _is_final_backup(context, guest.vmid, backup):
         return
-    if shown.declined_replica is not None and ranking.newer_replica_timestamp > shown.declined_replica:
+    declined = shown.declined_replica if shown is not None else None
+    if declined is not None and ranking.newer_replica_timestamp > declined:
         raise ClusterFailed(
             f"its replica is newer than {backup.volume}, and the plan has not warned of that. "
             f"`provd host guests {context.host.hostname}` offers that replica"
         )
-    if guest.replica is None and set(shown.newer_in_replica).intersection(split_volumes(guest).restored):
+    seen = planned.replica
+    if (
+        seen is not None
+        and seen.timestamp > backup.at.timestamp()
+        and set(seen.volume_keys).intersection(split_volumes(guest).restored)
+    ):
         raise ClusterFailed(
-            f"it had a replica that is newer than {shown.volume}, but provd cannot read that now. "
+            f"{seen.node} had a replica that is newer than {backup.volume}, but provd no longer finds it. "
             f"`provd host guests {context.host.hostname}` searches again, and offers what it finds"
         )
 

@@ -163,12 +163,6 @@ def awaited_servers(guest: GuestCondition) -> tuple[int, ...]:
     return tuple(dict.fromkeys(server.vmid for server in servers if server.vmid != guest.vmid))
 
 
-def replicated_after(guest: GuestCondition, timestamp: int) -> frozenset[str]:
-    """Return the keys of the volumes of which the guest has a replica that is newer than `timestamp`."""
-    replica = guest.replica
-    return replica.holds if replica is not None and int(replica.at.timestamp()) > timestamp else frozenset()
-
-
 def _is_server_with_copy(guest: GuestCondition) -> bool:
     return bool(guest.serves and (guest.backup or guest.replica))
 
@@ -209,7 +203,7 @@ def _backup(guest: GuestCondition, *, elsewhere: bool) -> Iterator[RankedSource]
     if elsewhere and (guest.restore_obstacle or split.doubtful or not split.restored):
         return
     replica = guest.replica
-    newer = replicated_after(guest, int(backup.at.timestamp()))
+    newer = replica.holds if replica is not None and replica.at > backup.at else frozenset()
     doubts = {
         Doubt.NEWER_REPLICA: not newer.isdisjoint(split.restored),
         Doubt.FULLER_REPLICA: replica is not None and not replica.holds.isdisjoint(split.lacking),

@@ -21,8 +21,13 @@ class ShownBackup:
     timestamp: int
     declined_replica: int | None = None
     """The timestamp of the newer replica of which the plan has warned, or 0. None: not recorded."""
-    newer_in_replica: tuple[str, ...] = ()
-    """The keys of the volumes in a newer replica that provd has seen, and the owner has not declined."""
+
+
+@frozen
+class SeenReplica:
+    node: str
+    timestamp: int
+    volume_keys: tuple[str, ...]
 
 
 @frozen(kw_only=True)
@@ -32,6 +37,8 @@ class GuestRestore:
     """Its volume ID. Empty: the newest verified one at the time of the restore."""
     shown: ShownBackup | None = None
     """The best one that the plan has found. No older one takes its place."""
+    replica: SeenReplica | None = None
+    """The one that provd has seen at the start, unless the owner has declined it."""
     start: bool = False
     """Start it afterwards, unless the backup lacks one of its volumes."""
     needs_all_data: bool = False

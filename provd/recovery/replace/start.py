@@ -10,11 +10,11 @@ from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.cluster.config_backup import ClusterEntry
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.failures import NoAnswer
-from provd.domain.guests.data_sources import awaited_servers, replicated_after
+from provd.domain.guests.data_sources import awaited_servers
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation, Safeguards
-from provd.domain.recovery.replace import GuestRestore, NewMachine, Replacement, ShownBackup
+from provd.domain.recovery.replace import GuestRestore, NewMachine, Replacement, SeenReplica, ShownBackup
 from provd.host_os.config_backup.browse.diff_versions import ROOT_KEY, machine_of
 from provd.operations.runner import Operations
 from provd.provisioning.manual_install.log_in import with_temporary_key
@@ -186,11 +186,13 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
         start = facts.request.start_restored or (facts.request.start_as_before and not was_off)
         # Other guests may wait for a server, so they have to learn that it has not started.
         needs_all_data = not facts.request.start_restored and not guest.guest.serves
+        declined_replica = max(warned_of.get(str(vmid), 0), 0)
         restores.append(
             GuestRestore(
                 vmid=vmid,
                 backup=backup,
-                shown=_shown_backup(guest, warned_of.get(str(vmid), 0)),
+                shown=_shown_backup(guest, declined_replica),
+                replica=_undeclined_replica(guest, declined_replica),
                 start=start,
                 was_off=was_off,
                 needs_all_data=needs_all_data,
@@ -202,6 +204,11 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
 def _shown_backup(recovery: GuestRecovery, declined_replica: int) -> ShownBackup | None:
     if (backup := recovery.backup) is None:
         return None
-    timestamp = int(backup.at.timestamp())
-    newer = replicated_after(recovery.guest, max(timestamp, declined_replica))
-    return ShownBackup(backup.volume, timestamp, max(declined_replica, 0), tuple(sorted(newer)))
+    return ShownBackup(backup.volume, int(backup.at.timestamp()), declined_replica)
+
+
+def _undeclined_replica(recovery: GuestRecovery, declined_replica: int) -> SeenReplica | None:
+    if (replica := recovery.guest.replica) is None:
+        return None
+    seen = SeenReplica(replica.node, int(replica.at.timestamp()), tuple(sorted(replica.holds)))
+    return seen if seen.timestamp > declined_replica else None

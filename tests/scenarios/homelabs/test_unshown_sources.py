@@ -94,7 +94,7 @@ async def test_a_newer_replica_that_was_out_of_reach_for_the_restore_can_be_chos
             await world.when(read_host, lambda host: host["operation_id"])
             with faulty(site.machines["pve1"].root, "zfs", "list?-H?-t?snapshot?-o?name", "exit 1"):
                 await world.when(read_host, lambda host: host["operation_id"] is None, pause=2)
-        assert "cannot read that now" in str(await world.call("GET", f"{owner.path}/leftovers"))
+        assert "no longer finds it" in str(await world.call("GET", f"{owner.path}/leftovers"))
         assert not contents.owned_by(world.cluster.read(), "pve3", 100)
 
         guest = await choose(owner, "--from-replica", "100", "--accept-missing")

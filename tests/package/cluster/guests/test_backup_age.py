@@ -19,7 +19,7 @@ from provd.domain.guests.condition import Backup, GuestCondition, Place, Replica
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.guest_orders import finding_of
 from provd.domain.operations import Kind
-from provd.domain.recovery.replace import GuestRestore, Replacement, ShownBackup
+from provd.domain.recovery.replace import GuestRestore, Replacement, SeenReplica, ShownBackup
 from provd.store.database import now
 from provd.store.guests import final_backup
 from provd.store.recovery import replace
@@ -125,14 +125,23 @@ async def test_only_a_final_backup_is_restored_despite_a_missed_replica(parts, f
         require_planned_age(context, found, found.backup)
 
 
-async def test_a_newer_replica_still_counts_when_it_cannot_be_read(parts):
-    context = await replacement(parts, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), 0, ("scsi1",)))
-    shown = REPLICATED.backup
-    lost = evolve(REPLICATED, replica=None, is_backup_chosen=True)
-    with pytest.raises(ClusterFailed, match="cannot read that now"):
-        require_planned_age(context, lost, shown)
-    kept = evolve(lost, volumes=[VolumeCondition("scsi1", "tank:a", Place.PRESENT)])
-    require_planned_age(context, kept, shown)
+@pytest.mark.parametrize("shown", [None, ShownBackup("nas:shown", int(SHOWN.timestamp()), 0)])
+@pytest.mark.parametrize(
+    ("at_restore", "stops"),
+    [
+        ({}, True),
+        ({"is_backup_chosen": True}, True),
+        ({"replica": Replica("pve3", SHOWN - timedelta(hours=4), frozenset({"scsi1"}))}, True),
+        ({"backup": Backup("pbs:new", SHOWN + timedelta(hours=2), frozenset({"scsi1"}))}, False),
+        ({"volumes": [VolumeCondition("scsi1", "tank:a", Place.PRESENT)]}, False),
+    ],
+)
+async def test_a_newer_replica_still_counts_when_it_cannot_be_read(parts, shown, at_restore, stops):
+    seen = SeenReplica("pve2", int(REPLICATED.replica.at.timestamp()), ("scsi1",))
+    context = await replacement(parts, shown=shown, replica=seen)
+    found = evolve(REPLICATED, **{"replica": None} | at_restore)
+    with pytest.raises(ClusterFailed, match="pve2 had a replica") if stops else nullcontext():
+        require_planned_age(context, found, found.backup)
 
 
 @pytest.mark.parametrize(("with_final_backup", "waits"), [((), True), ((100,), False)])

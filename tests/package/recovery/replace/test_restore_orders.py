@@ -9,6 +9,7 @@ from package.provisioning.preflight.rebuild_facts import NOW
 from package.recovery.replace.replacement_facts import dead
 from provd.domain.guests.condition import Backup, GuestCondition, Place, Replica, VolumeCondition
 from provd.domain.guests.recovery_options import recovery_of
+from provd.domain.recovery.replace import SeenReplica
 from provd.recovery.replace.start import _restores, _shown_backup
 
 BACKUP = Backup("nas:a", NOW - timedelta(hours=5), frozenset({"rootfs", "mp0"}))
@@ -32,6 +33,7 @@ def test_the_owner_can_decide_against_a_newer_replica(warned_of):
     restore = order(Place.ABSENT, newer_replicas=warned_of)
     assert restore.backup == BACKUP.volume
     assert restore.shown.declined_replica == REPLICATED_AT
+    assert restore.replica is None
 
 
 @pytest.mark.parametrize(
@@ -42,7 +44,7 @@ def test_a_replica_is_not_declined_if_the_plan_has_not_warned_of_it(rootfs, warn
     restore = order(rootfs, newer_replicas=warned_of)
     assert restore.backup == BACKUP.volume
     assert restore.shown.declined_replica < REPLICATED_AT
-    assert restore.shown.newer_in_replica == ("rootfs",)
+    assert restore.replica == SeenReplica("pve2", REPLICATED_AT, ("rootfs",))
 
 
 def test_a_backup_that_cannot_be_restored_yet_was_not_shown():
