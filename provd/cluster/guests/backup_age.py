@@ -47,7 +47,8 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
             f"`provd host guests {context.host.hostname}` offers both"
         )
     # A node in another time zone gives the same backup another time.
-    if shown is not None and backup.volume != shown.volume and backup.at.timestamp() < shown.timestamp:
+    timestamp = shown.timestamp if shown is not None and was_shown else backup.at.timestamp()
+    if shown is not None and timestamp < shown.timestamp:
         raise ClusterFailed(
             f"the plan had the backup {shown.volume}, but {context.node} can only use the "
             f"older {backup.volume}. Check the storages with `pvesm status`. Then "
@@ -64,7 +65,7 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
     seen = planned.replica
     if (
         seen is not None
-        and seen.timestamp > backup.at.timestamp()
+        and seen.timestamp > timestamp
         and set(seen.volume_keys).intersection(split_volumes(guest).restored)
     ):
         raise ClusterFailed(

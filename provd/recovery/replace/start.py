@@ -211,4 +211,4 @@ def _undeclined_replica(recovery: GuestRecovery, declined_replica: int) -> SeenR
     if (replica := recovery.guest.replica) is None:
         return None
     seen = SeenReplica(replica.node, int(replica.at.timestamp()), tuple(sorted(replica.holds)))
-    return seen if seen.timestamp > declined_replica else None
+    return seen if recovery.backup is None or seen.timestamp > declined_replica else None

@@ -144,6 +144,16 @@ async def test_a_newer_replica_still_counts_when_it_cannot_be_read(parts, shown,
         require_planned_age(context, found, found.backup)
 
 
+@pytest.mark.parametrize(("hours_later", "stops"), [(1, True), (-1, False)])
+async def test_another_time_zone_does_not_change_which_copy_is_newer(parts, hours_later, stops):
+    shown = ShownBackup("nas:shown", int(SHOWN.timestamp()), 0)
+    seen = SeenReplica("pve2", shown.timestamp + 3600 * hours_later, ("scsi1",))
+    context = await replacement(parts, shown=shown, replica=seen)
+    shifted = evolve(REPLICATED.backup, at=SHOWN + timedelta(hours=2 * hours_later))
+    with pytest.raises(ClusterFailed, match="pve2 had a replica") if stops else nullcontext():
+        require_planned_age(context, evolve(REPLICATED, replica=None, backup=shifted), shifted)
+
+
 @pytest.mark.parametrize(("with_final_backup", "waits"), [((), True), ((100,), False)])
 async def test_an_incomplete_guest_only_waits_where_it_stays_on_the_list(
     parts, monkeypatch, with_final_backup, waits

@@ -10,7 +10,7 @@ from package.recovery.replace.replacement_facts import dead
 from provd.domain.guests.condition import Backup, GuestCondition, Place, Replica, VolumeCondition
 from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.recovery.replace import SeenReplica
-from provd.recovery.replace.start import _restores, _shown_backup
+from provd.recovery.replace.start import _restores, _shown_backup, _undeclined_replica
 
 BACKUP = Backup("nas:a", NOW - timedelta(hours=5), frozenset({"rootfs", "mp0"}))
 REPLICA = Replica("pve2", NOW - timedelta(hours=1), frozenset({"rootfs"}))
@@ -49,3 +49,7 @@ def test_a_replica_is_not_declined_if_the_plan_has_not_warned_of_it(rootfs, warn
 
 def test_a_backup_that_cannot_be_restored_yet_was_not_shown():
     assert _shown_backup(recovery(Place.UNREACHABLE), 0) is None
+
+
+def test_a_replica_can_only_be_declined_for_a_backup_that_was_shown():
+    assert _undeclined_replica(recovery(Place.UNREACHABLE), REPLICATED_AT).timestamp == REPLICATED_AT
