@@ -46,6 +46,7 @@ class ProgramServer:
         self._listener = listen(self.address)
         self._turn = threading.Lock()
         self._calls = set()
+        self._new_timers = []
 
     def start(self):
         self._acceptor = threading.Thread(target=copy_context().run, args=(self._accept,), daemon=True)
@@ -72,7 +73,7 @@ class ProgramServer:
         own_streams = (sys.stdout, sys.stderr)
         (sys.stdout, sys.stderr) = call.streams
         call.awake.clear()
-        self._clock.call_later(seconds, call.awake.set)
+        self._new_timers.append((seconds, call.awake.set))
         self._turn.release()
         if not call.is_killed:
             call.awake.wait()
@@ -80,6 +81,11 @@ class ProgramServer:
         sys.stdout, sys.stderr = own_streams
         if call.is_killed or not call.has_caller():
             raise Killed
+
+    def start_timers(self):
+        """Give each new sleep its deadline. Call it when all sleep, because each program moves the clock."""
+        while self._new_timers:
+            self._clock.call_later(*self._new_timers.pop(0))
 
     def close(self):
         self._listener.shutdown(socket.SHUT_RDWR)

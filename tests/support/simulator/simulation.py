@@ -200,6 +200,8 @@ class Simulation:
             self._give_up(repr(error))
             self.lockstep.ignore_all()
             return False
+        finally:
+            self.programs.start_timers()
 
     async def _keep_time(self):
         while True:

@@ -66,6 +66,16 @@ async def test_scripts_follow_the_clock(simulation, tmp_path, script, status):
     assert round(trio.current_time()) == 600
 
 
+def test_a_sleep_ends_at_the_same_time_whichever_parallel_program_came_first(tmp_path):
+    async def duration(script):
+        await shell(tmp_path, script)
+        return trio.current_time()
+
+    early = Simulation(1).run(lambda: duration(f"sleep 5 & {BUSY_LOOP}; sleep 1; wait"))
+    late = Simulation(1).run(lambda: duration(f"sleep 1 & {BUSY_LOOP}; sleep 5; wait"))
+    assert early == late
+
+
 def test_no_process_outlives_a_simulation(tmp_path):
     [pid] = Simulation(1).run(lambda: shell(tmp_path, "while :; do sleep 1; done >/dev/null & echo $!"))
     assert not psutil.pid_exists(int(pid))
