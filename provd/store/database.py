@@ -25,6 +25,7 @@ from attrs import define, field
 from provd.domain.errors import StoreDamaged, StoreError, StoreUnavailable
 from provd.store.backup import back_up
 from provd.store.change_signal import ChangeSignal
+from provd.store.read_transaction import begin_until_checkpoint
 from provd.system import clock
 
 T = TypeVar("T")
@@ -119,8 +120,13 @@ class Store:
         return result
 
     def read(self, query: Callable[[Db], T]) -> T:
-        """Run a short query on the last committed data. Raises `StoreUnavailable`."""
+        """Run a short query on the last committed data. Raises `StoreUnavailable`.
+
+        No commit of this store shows between two reads without a checkpoint between them.
+        """
         try:
+            if self._committing:
+                begin_until_checkpoint(self._reader)
             return query(self._reader)
         except sqlite3.Error as exc:
             if (known := explain(self.path, exc, "cannot be read")) is None:

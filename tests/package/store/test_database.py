@@ -4,6 +4,7 @@ import sqlite3
 import threading
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import asynccontextmanager, closing, contextmanager
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -23,6 +24,7 @@ from provd.store.database import (
     transaction,
 )
 from support.disk_trouble import damage, locked, small_disk
+from support.timeouts import TIMEOUT
 
 SIGHTING = """INSERT INTO sightings (mac, address, via, first_seen, last_seen, times)
               VALUES (?, '', '', 't', 't', 1)"""
@@ -332,6 +334,35 @@ async def test_a_bug_in_a_query_raises_the_sqlite_error(tmp_path: Path) -> None:
             store.read(misspelt)
         with pytest.raises(sqlite3.OperationalError, match="no such table"):
             await store.write(misspelt)
+
+
+@pytest.mark.parametrize("deletes_secrets", [False, True])
+async def test_a_task_sees_no_commit_between_two_checkpoints(tmp_path, deletes_secrets):
+    has_begun = trio.Event()
+    may_commit = threading.Event()
+
+    def count(db):
+        return db.execute("SELECT count(*) FROM sightings").fetchone()[0]
+
+    def insert(db):
+        db.execute(SIGHTING, ("a",))
+        trio.from_thread.run_sync(has_begun.set)
+        may_commit.wait(TIMEOUT)
+
+    path = tmp_path / "provd.db"
+    with open_store(path) as store, closing(sqlite3.connect(path)) as other:
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(partial(store.write, insert, deletes_secrets=deletes_secrets))
+            await has_begun.wait()
+            before = store.read(count)
+            may_commit.set()
+            deadline = trio.current_time() + TIMEOUT
+            while not count(other):
+                assert trio.current_time() < deadline
+            assert store.read(count) == before
+            assert store.read_cached(count) == before
+        assert store.read_cached(count) == 1
+        assert (path.with_name("provd.db-wal").stat().st_size == 0) == deletes_secrets
 
 
 async def test_a_cached_query_runs_again_after_a_commit(tmp_path: Path) -> None:
