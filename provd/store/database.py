@@ -91,6 +91,8 @@ class Store:
         """Notifies after each transaction, also after one that has failed."""
         self._waiting: list[Write] = []
         self._committing = False
+        self._is_changing = False
+        """Whether the writer's thread can commit at any moment."""
         self._cached: dict[Hashable, Any] = {}
         self._cached_version = 0
 
@@ -125,7 +127,7 @@ class Store:
         No commit of this store shows between two reads without a checkpoint between them.
         """
         try:
-            if self._committing:
+            if self._is_changing:
                 begin_until_checkpoint(self._reader)
             return query(self._reader)
         except sqlite3.Error as exc:
@@ -190,11 +192,18 @@ class Store:
         while self._waiting:
             writes = self._waiting
             self._waiting = []
-            await trio.to_thread.run_sync(self._commit, writes, limiter=self._thread)
+            self._is_changing = True
+            await trio.to_thread.run_sync(self._commit_batch, writes, limiter=self._thread)
             for write in writes:
                 trio.lowlevel.reschedule(write.caller, write.result)
             self.written.notify()
         self._committing = False
+
+    def _commit_batch(self, writes: Sequence[Write]) -> None:
+        self._commit(writes)
+        self._is_changing = False  # Further read transactions could keep the log from being emptied.
+        if any(write.deletes_secrets and isinstance(write.result, outcome.Value) for write in writes):
+            self._empty_log()
 
     def _commit(self, writes: Sequence[Write]) -> None:
         """Run the writes in one transaction, and set their results.
@@ -216,8 +225,6 @@ class Store:
             self._note_trouble(str(errors[0]))
             return
         self._note_trouble("")
-        if any(write.deletes_secrets for write in writes):
-            self._empty_log()
 
     def _note_trouble(self, trouble: str) -> None:
         """Record why the last write failed (empty: it succeeded). Log when failures begin and end."""
@@ -241,7 +248,8 @@ class Store:
     def _empty_log(self) -> None:
         """Checkpoint and truncate the write-ahead log, so that it contains no wiped secrets."""
         try:
-            self._writer.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
+            if self._writer.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()[0]["busy"]:
+                log.info("cannot truncate the write-ahead log now: another connection uses it")
         except sqlite3.Error as exc:
             log.info("cannot truncate the write-ahead log now: %s", exc)
 

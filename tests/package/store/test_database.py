@@ -365,6 +365,19 @@ async def test_a_task_sees_no_commit_between_two_checkpoints(tmp_path, deletes_s
         assert (path.with_name("provd.db-wal").stat().st_size == 0) == deletes_secrets
 
 
+async def test_no_read_holds_a_lock_while_the_log_is_emptied(tmp_path):
+    held = []
+
+    def read_meanwhile(statement):
+        if "wal_checkpoint" in statement:
+            held.append(trio.from_thread.run_sync(store.read, lambda db: db.in_transaction))
+
+    with open_store(tmp_path / "provd.db") as store:
+        store._writer.set_trace_callback(read_meanwhile)
+        await store.write(lambda db: db.execute(SIGHTING, ("a",)), deletes_secrets=True)
+    assert held == [False]
+
+
 async def test_a_cached_query_runs_again_after_a_commit(tmp_path: Path) -> None:
     """By any process. Until then all callers get the same object."""
     ran = 0
