@@ -1,11 +1,15 @@
 """Refuses, or warns of, the restore of a backup that may not be the newest one."""
 
+from datetime import UTC, datetime
+
+from attrs import evolve
+
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.condition import Backup, GuestCondition, split_volumes
 from provd.domain.guests.data_sources import Doubt, Source, rank_sources
 from provd.domain.operations import Kind
-from provd.domain.recovery.replace import GuestRestore
+from provd.domain.recovery.replace import GuestRestore, ShownBackup
 from provd.domain.text.wording import listed
 from provd.operations.context import Context
 from provd.store.database import now
@@ -30,34 +34,46 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
     """
     if (planned := planned_restore(context, guest.vmid)) is None:
         return
-    ranking = rank_sources(guest)
-    has_fuller_replica = Doubt.FULLER_REPLICA in ranking.doubts_against_restore(now())
-    may_be_outdated = ranking.may_have_newer_data(now())
     shown = planned.shown
-    if shown is None and not guest.is_backup_chosen and may_be_outdated:
+    if shown is not None and shown.volume == backup.volume:
+        # A node in another time zone gives the same backup another time.
+        backup = evolve(backup, at=datetime.fromtimestamp(shown.timestamp, UTC))
+    else:
+        _check_unshown_backup(context, guest, backup, shown)
+    if not _is_final_backup(context, guest.vmid, backup):
+        _require_no_newer_replica(context, evolve(guest, backup=backup), backup, planned)
+
+
+def _check_unshown_backup(
+    context: Context, guest: GuestCondition, backup: Backup, shown: ShownBackup | None
+) -> None:
+    """Raise `ClusterFailed` if a backup that the plan has not shown may be worse than another source."""
+    ranking = rank_sources(guest)
+    if shown is None and not guest.is_backup_chosen and ranking.may_have_newer_data(now()):
         raise ClusterFailed(
             f"it may have newer data than {backup.volume}, which the plan has not shown. Check the "
             f"storages with `pvesm status`. Then `provd host guests {context.host.hostname}` shows "
             "its newest backup and its replica"
         )
-    was_shown = shown is not None and shown.volume == backup.volume
-    if has_fuller_replica and not was_shown and not guest.is_backup_chosen:
+    if not guest.is_backup_chosen and Doubt.FULLER_REPLICA in ranking.doubts_against_restore(now()):
         raise ClusterFailed(
             f"its replica has a volume that {backup.volume} lacks, which the plan has not shown. "
             f"`provd host guests {context.host.hostname}` offers both"
         )
-    # A node in another time zone gives the same backup another time.
-    timestamp = shown.timestamp if shown is not None and was_shown else backup.at.timestamp()
-    if shown is not None and timestamp < shown.timestamp:
+    if shown is not None and backup.at.timestamp() < shown.timestamp:
         raise ClusterFailed(
             f"the plan had the backup {shown.volume}, but {context.node} can only use the "
             f"older {backup.volume}. Check the storages with `pvesm status`. Then "
             f"`provd host guests {context.host.hostname}` offers the newest backup within reach"
         )
-    if _is_final_backup(context, guest.vmid, backup):
-        return
-    declined = shown.declined_replica if shown is not None else None
-    if declined is not None and ranking.newer_replica_timestamp > declined:
+
+
+def _require_no_newer_replica(
+    context: Context, guest: GuestCondition, backup: Backup, planned: GuestRestore
+) -> None:
+    """Raise `ClusterFailed` for a newer replica that the owner has not declined, also if it is now gone."""
+    declined = planned.shown.declined_replica if planned.shown is not None else None
+    if declined is not None and rank_sources(guest).newer_replica_timestamp > declined:
         raise ClusterFailed(
             f"its replica is newer than {backup.volume}, and the plan has not warned of that. "
             f"`provd host guests {context.host.hostname}` offers that replica"
@@ -65,7 +81,7 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
     seen = planned.replica
     if (
         seen is not None
-        and seen.timestamp > timestamp
+        and seen.timestamp > backup.at.timestamp()
         and set(seen.volume_keys).intersection(split_volumes(guest).restored)
     ):
         raise ClusterFailed(

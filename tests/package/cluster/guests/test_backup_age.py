@@ -154,6 +154,15 @@ async def test_another_time_zone_does_not_change_which_copy_is_newer(parts, hour
         require_planned_age(context, evolve(REPLICATED, replica=None, backup=shifted), shifted)
 
 
+@pytest.mark.parametrize(("hours_later", "stops"), [(1, True), (-1, False)])
+async def test_another_time_zone_hides_no_replica_that_turns_up_at_the_restore(parts, hours_later, stops):
+    context = await replacement(parts, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), 0))
+    replica = evolve(REPLICATED.replica, at=SHOWN + timedelta(hours=hours_later))
+    shifted = evolve(REPLICATED.backup, at=SHOWN + timedelta(hours=2 * hours_later))
+    with pytest.raises(ClusterFailed, match="replica is newer") if stops else nullcontext():
+        require_planned_age(context, evolve(REPLICATED, replica=replica, backup=shifted), shifted)
+
+
 @pytest.mark.parametrize(("with_final_backup", "waits"), [((), True), ((100,), False)])
 async def test_an_incomplete_guest_only_waits_where_it_stays_on_the_list(
     parts, monkeypatch, with_final_backup, waits
