@@ -35,11 +35,11 @@ async def owner_of_dead_node(site):
     return owner
 
 
-async def choose(owner, *order):
-    """Follow the advice of the replacement, and return the guest."""
+async def choose(owner, *order, advice):
+    """Check that the replacement gives this advice, follow it, and return the guest."""
     world = owner.world
     [unfinished] = (await world.call("GET", f"{owner.path}/leftovers"))["leftovers"]
-    assert "`provd host guests pve3`" in unfinished["message"]
+    assert f"`provd host guests pve3` {advice}" in unfinished["message"]
     listed = await provd("host", "guests", "pve3", config=world.lab.configuration)
     assert "--restore-guest 100" in listed.out
     assert "--from-replica 100" in listed.out
@@ -57,7 +57,7 @@ async def test_a_backup_with_fewer_volumes_than_the_replica_is_left_to_the_owner
         owner = await owner_of_dead_node(site)
         await owner.replace()
 
-        guest = await choose(owner, "--from-replica", "100")
+        guest = await choose(owner, "--from-replica", "100", advice="offers both")
         assert guest.status == "running"
         assert "mp0" in guest.config
         assert contents.owned_by(cluster.read(), guest.node, 100) == replica
@@ -78,7 +78,7 @@ async def test_a_newer_replica_with_fewer_volumes_is_left_to_the_owner(tmp_path,
                 await world.when(lambda: world.call("GET", owner.path), lambda host: host["operation_id"])
         assert not contents.owned_by(world.cluster.read(), "pve3", 100)
 
-        guest = await choose(owner, *order.split())
+        guest = await choose(owner, *order.split(), advice="offers that replica")
         assert (guest.node, guest.lost) == (node, [])
         assert contents.owned_by(world.cluster.read(), "pve1", 100) == replica
 
@@ -97,7 +97,7 @@ async def test_a_newer_replica_that_was_out_of_reach_for_the_restore_can_be_chos
         assert "no longer finds it" in str(await world.call("GET", f"{owner.path}/leftovers"))
         assert not contents.owned_by(world.cluster.read(), "pve3", 100)
 
-        guest = await choose(owner, "--from-replica", "100", "--accept-missing")
+        guest = await choose(owner, "--from-replica", "100", "--accept-missing", advice="searches again")
         assert guest.status == "running"
         assert contents.owned_by(world.cluster.read(), guest.node, 100) == replica
 
@@ -137,5 +137,5 @@ async def test_the_command_only_declines_a_replica_of_which_it_has_warned(tmp_pa
         world.power_on(site.machines["pve3"])
         await world.when(read_host, lambda host: host["operation_id"] is None, pause=2)
         if not is_in_plan:
-            await choose(owner, "--restore-guest", "100")
+            await choose(owner, "--restore-guest", "100", advice="offers that replica")
         assert len(contents.owned_by(world.cluster.read(), "pve3", 100)) == 2
