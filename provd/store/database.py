@@ -93,6 +93,8 @@ class Store:
         self._committing = False
         self._is_changing = False
         """Whether the writer's thread can commit at any moment."""
+        self._may_keep_secrets = _has_log(path)
+        """Whether the files may still contain deleted secrets, because the log could not be emptied."""
         self._cached: dict[Hashable, Any] = {}
         self._cached_version = 0
 
@@ -187,6 +189,22 @@ class Store:
             self.was_deleted = True
         log.error("the database %s was deleted while provd was running. provd wrote it again", self.path)
 
+    async def erase_deleted_secrets(self) -> None:
+        """Empty the write-ahead log, if that has failed after a secret was deleted.
+
+        It does not wait for a reader such as `sqlite3`, because all writes would wait too.
+        """
+
+        def empty_at_once() -> None:
+            self._writer.execute("PRAGMA busy_timeout = 0")
+            try:
+                self._empty_log()
+            finally:
+                self._writer.execute(f"PRAGMA busy_timeout = {BUSY_MILLISECONDS}")
+
+        if self._may_keep_secrets:
+            await trio.to_thread.run_sync(empty_at_once, limiter=self._thread)
+
     async def _commit_waiting(self) -> None:
         """Commit the queued writes in batches, and wake their callers, until none is left."""
         while self._waiting:
@@ -248,10 +266,13 @@ class Store:
     def _empty_log(self) -> None:
         """Checkpoint and truncate the write-ahead log, so that it contains no wiped secrets."""
         try:
-            if self._writer.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()[0]["busy"]:
-                log.info("cannot truncate the write-ahead log now: another connection uses it")
+            is_busy = self._writer.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()[0]["busy"]
+            obstacle = "another connection uses it" if is_busy else ""
         except sqlite3.Error as exc:
-            log.info("cannot truncate the write-ahead log now: %s", exc)
+            obstacle = str(exc)
+        if obstacle and not self._may_keep_secrets:
+            log.info("cannot truncate the write-ahead log now: %s. provd will try again", obstacle)
+        self._may_keep_secrets = bool(obstacle)
 
     def close(self) -> None:
         self._reader.close()
@@ -282,6 +303,12 @@ def open_store(path: Path) -> Iterator[Store]:
         raise known from exc
     with closing(store):
         yield store
+
+
+def _has_log(path: Path) -> bool:
+    """Whether the write-ahead log of the database has any content."""
+    log_path = path.with_name(f"{path.name}-wal")
+    return log_path.exists() and log_path.stat().st_size > 0
 
 
 def _forget_unkeyed_requests(db: Db) -> None:

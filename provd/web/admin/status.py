@@ -99,13 +99,14 @@ def problems(parts: Parts, checks: Sequence[Callable[[Parts], Check | None]] = C
 
 
 async def watch_health(parts: Parts) -> None:
-    """Every ten seconds, write a deleted database file again, and report provd's health to systemd.
+    """Every ten seconds, write a deleted database again, erase deleted secrets, and report to systemd.
 
     `systemctl status provd` shows the problems that remain.
     """
     shown = ""
     while True:
         await parts.store.undelete()
+        await parts.store.erase_deleted_secrets()
         summary = " ".join(f"{check.name}: {check.message}" for check in problems(parts, HEALTH))
         line = f"{summary or 'Healthy.'} Dashboard: {parts.config.dashboard_url}"
         if line != shown:

@@ -12,8 +12,10 @@ import trio
 import trio.testing
 from attrs import define, field
 
+from package.store.deleted_secret import deleted_under_reader, files_with_secret
 from provd.domain.errors import StoreDamaged, StoreError, StoreUnavailable
 from provd.store.database import (
+    BUSY_MILLISECONDS,
     Db,
     Store,
     migrate,
@@ -376,6 +378,28 @@ async def test_no_read_holds_a_lock_while_the_log_is_emptied(tmp_path):
         store._writer.set_trace_callback(read_meanwhile)
         await store.write(lambda db: db.execute(SIGHTING, ("a",)), deletes_secrets=True)
     assert held == [False]
+
+
+async def test_a_deleted_secret_is_erased_when_another_reader_has_ended(tmp_path, caplog):
+    caplog.set_level("INFO")
+    with open_store(tmp_path / "provd.db") as store:
+        with await deleted_under_reader(store):
+            await store.erase_deleted_secrets()
+            assert files_with_secret(store.path)
+        await store.erase_deleted_secrets()
+        assert files_with_secret(store.path) == []
+        assert store._writer.execute("PRAGMA busy_timeout").fetchone()[0] == BUSY_MILLISECONDS
+    assert caplog.text.count("cannot truncate the write-ahead log") == 1
+
+
+async def test_a_deleted_secret_is_erased_when_a_reader_has_outlasted_a_restart(tmp_path):
+    with open_store(tmp_path / "provd.db") as store:
+        reader = await deleted_under_reader(store)
+    with reader as db, open_store(tmp_path / "provd.db") as store:
+        db.rollback()
+        assert files_with_secret(store.path)
+        await store.erase_deleted_secrets()
+        assert files_with_secret(store.path) == []
 
 
 async def test_a_cached_query_runs_again_after_a_commit(tmp_path: Path) -> None:

@@ -4,6 +4,9 @@ from datetime import timedelta
 from types import SimpleNamespace
 from unittest.mock import patch
 
+import trio
+
+from package.store.deleted_secret import deleted_under_reader, files_with_secret
 from package.web.page_lab import get, register
 from provd import __version__
 from provd.admin.doctor.addresses import check_clock_difference
@@ -13,7 +16,7 @@ from provd.domain.lifecycle import State
 from provd.parts import Parts
 from provd.store import activity
 from provd.store.database import now
-from provd.web.admin.status import status_view
+from provd.web.admin.status import status_view, watch_health
 
 
 async def test_status(parts: Parts) -> None:
@@ -71,3 +74,11 @@ async def test_the_cluster_decides_whether_the_clock_needs_attention(parts):
         status = status_view(parts)
         assert [alert["name"] for alert in status["health"]["attention"]].count("clock") == count
         assert [problem["name"].lower() for problem in status["problems"]].count("clock") == count
+
+
+async def test_the_health_check_erases_a_secret_that_a_reader_has_kept(parts):
+    with await deleted_under_reader(parts.store):
+        assert files_with_secret(parts.store.path)
+    with trio.CancelScope() as scope, patch("provd.system.systemd.notify", lambda **_: scope.cancel()):
+        await watch_health(parts)
+    assert files_with_secret(parts.store.path) == []
