@@ -34,14 +34,10 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
     """
     if (planned := planned_restore(context, guest.vmid)) is None:
         return
-    shown = planned.shown
-    if shown is not None and shown.volume == backup.volume:
-        # A node in another time zone gives the same backup another time.
-        backup = evolve(backup, at=datetime.fromtimestamp(shown.timestamp, UTC))
-    else:
-        _check_unshown_backup(context, guest, backup, shown)
+    if planned.shown is None or planned.shown.volume != backup.volume:
+        _check_unshown_backup(context, guest, backup, planned.shown)
     if not _is_final_backup(context, guest.vmid, backup):
-        _require_no_newer_replica(context, evolve(guest, backup=backup), backup, planned)
+        _require_no_newer_replica(context, guest, backup, planned)
 
 
 def _check_unshown_backup(
@@ -72,10 +68,17 @@ def _require_no_newer_replica(
     context: Context, guest: GuestCondition, backup: Backup, planned: GuestRestore
 ) -> None:
     """Raise `ClusterFailed` for a newer replica that the owner has not declined, also if it is now gone."""
-    declined = planned.shown.declined_replica if planned.shown is not None else None
+    shown = planned.shown
+    is_newer = f"is newer than {backup.volume}"
+    if shown is not None and shown.volume == backup.volume and shown.timestamp != int(backup.at.timestamp()):
+        # Each node reads the time in a backup's file name in its own time zone. Either time can be right.
+        backup = evolve(backup, at=min(backup.at, datetime.fromtimestamp(shown.timestamp, UTC)))
+        is_newer = f"may be newer than {backup.volume} (the nodes read its time in different time zones)"
+    guest = evolve(guest, backup=backup)
+    declined = shown.declined_replica if shown is not None else None
     if declined is not None and rank_sources(guest).newer_replica_timestamp > declined:
         raise ClusterFailed(
-            f"its replica is newer than {backup.volume}, and the plan has not warned of that. "
+            f"its replica {is_newer}, and the plan has not warned of that. "
             f"`provd host guests {context.host.hostname}` offers that replica"
         )
     seen = planned.replica
@@ -85,7 +88,7 @@ def _require_no_newer_replica(
         and set(seen.volume_keys).intersection(split_volumes(guest).restored)
     ):
         raise ClusterFailed(
-            f"{seen.node} had a replica that is newer than {backup.volume}, but provd no longer finds it. "
+            f"{seen.node} had a replica that {is_newer}, but provd no longer finds it. "
             f"`provd host guests {context.host.hostname}` searches again, and offers what it finds"
         )
 

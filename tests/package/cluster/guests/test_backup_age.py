@@ -144,23 +144,22 @@ async def test_a_newer_replica_still_counts_when_it_cannot_be_read(parts, shown,
         require_planned_age(context, found, found.backup)
 
 
-@pytest.mark.parametrize(("hours_later", "stops"), [(1, True), (-1, False)])
-async def test_another_time_zone_does_not_change_which_copy_is_newer(parts, hours_later, stops):
+@pytest.mark.parametrize("is_still_found", [False, True])
+@pytest.mark.parametrize(
+    ("backup_shift", "replica_hours", "stops"),
+    [(2, 1, True), (-2, -1, True), (2, -1, False), (-2, -3, False)],
+)
+async def test_a_replica_must_be_older_than_the_backup_in_the_time_zones_of_both_nodes(
+    parts, is_still_found, backup_shift, replica_hours, stops
+):
+    replica = evolve(REPLICATED.replica, at=SHOWN + timedelta(hours=replica_hours))
+    seen = None if is_still_found else SeenReplica("pve2", int(replica.at.timestamp()), ("scsi1",))
     shown = ShownBackup("nas:shown", int(SHOWN.timestamp()), 0)
-    seen = SeenReplica("pve2", shown.timestamp + 3600 * hours_later, ("scsi1",))
     context = await replacement(parts, shown=shown, replica=seen)
-    shifted = evolve(REPLICATED.backup, at=SHOWN + timedelta(hours=2 * hours_later))
-    with pytest.raises(ClusterFailed, match="pve2 had a replica") if stops else nullcontext():
-        require_planned_age(context, evolve(REPLICATED, replica=None, backup=shifted), shifted)
-
-
-@pytest.mark.parametrize(("hours_later", "stops"), [(1, True), (-1, False)])
-async def test_another_time_zone_hides_no_replica_that_turns_up_at_the_restore(parts, hours_later, stops):
-    context = await replacement(parts, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), 0))
-    replica = evolve(REPLICATED.replica, at=SHOWN + timedelta(hours=hours_later))
-    shifted = evolve(REPLICATED.backup, at=SHOWN + timedelta(hours=2 * hours_later))
-    with pytest.raises(ClusterFailed, match="replica is newer") if stops else nullcontext():
-        require_planned_age(context, evolve(REPLICATED, replica=replica, backup=shifted), shifted)
+    shifted = evolve(REPLICATED.backup, at=SHOWN + timedelta(hours=backup_shift))
+    found = evolve(REPLICATED, replica=replica if is_still_found else None, backup=shifted)
+    with pytest.raises(ClusterFailed, match=r"may be newer.*time zones") if stops else nullcontext():
+        require_planned_age(context, found, shifted)
 
 
 @pytest.mark.parametrize(("with_final_backup", "waits"), [((), True), ((100,), False)])
