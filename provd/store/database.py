@@ -11,8 +11,9 @@ sent, never offer the installer again".
 import logging
 import sqlite3
 from collections.abc import Callable, Hashable, Iterator, Sequence
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, nullcontext
 from datetime import UTC, datetime
+from functools import partial
 from importlib.resources import files
 from pathlib import Path
 from shutil import disk_usage
@@ -36,6 +37,9 @@ log = logging.getLogger("provd.store")
 
 BUSY_MILLISECONDS = 5_000
 """How long to wait while another process, such as `provd token create`, is writing."""
+
+KEPT_LOG_BYTES = 8 << 20
+"""The size to which SQLite cuts the write-ahead log, after busy readers have let it grow."""
 
 ROWS_KNOWN = 8192
 """The number of parsed rows to cache per table."""
@@ -93,10 +97,12 @@ class Store:
         self._committing = False
         self._is_changing = False
         """Whether the writer's thread can commit at any moment."""
-        self._may_keep_secrets = _has_log(path)
-        """Whether the files may still contain deleted secrets, because the log could not be emptied."""
+        self._is_log_blocked = False
+        """Whether the log could not be emptied, so that the files may still contain deleted secrets."""
         self._cached: dict[Hashable, Any] = {}
         self._cached_version = 0
+        if overwrites_deleted:
+            self._empty_log(waits=False)  # A reader may have blocked it until the last stop.
 
     async def write(self, work: Callable[[Db], T], *, deletes_secrets: bool = False) -> T:
         """Run `work` in a transaction and return when it is on disk.
@@ -190,20 +196,9 @@ class Store:
         log.error("the database %s was deleted while provd was running. provd wrote it again", self.path)
 
     async def erase_deleted_secrets(self) -> None:
-        """Empty the write-ahead log, if that has failed after a secret was deleted.
-
-        It does not wait for a reader such as `sqlite3`, because all writes would wait too.
-        """
-
-        def empty_at_once() -> None:
-            self._writer.execute("PRAGMA busy_timeout = 0")
-            try:
-                self._empty_log()
-            finally:
-                self._writer.execute(f"PRAGMA busy_timeout = {BUSY_MILLISECONDS}")
-
-        if self._may_keep_secrets:
-            await trio.to_thread.run_sync(empty_at_once, limiter=self._thread)
+        """Empty the write-ahead log if the last attempt has failed, as under a reader such as `sqlite3`."""
+        if self._is_log_blocked:
+            await trio.to_thread.run_sync(partial(self._empty_log, waits=False), limiter=self._thread)
 
     async def _commit_waiting(self) -> None:
         """Commit the queued writes in batches, and wake their callers, until none is left."""
@@ -221,7 +216,7 @@ class Store:
         self._commit(writes)
         self._is_changing = False  # Further read transactions could keep the log from being emptied.
         if any(write.deletes_secrets and isinstance(write.result, outcome.Value) for write in writes):
-            self._empty_log()
+            self._empty_log(waits=not self._is_log_blocked)
 
     def _commit(self, writes: Sequence[Write]) -> None:
         """Run the writes in one transaction, and set their results.
@@ -263,16 +258,20 @@ class Store:
         self._writer.execute("RELEASE work")
         return result
 
-    def _empty_log(self) -> None:
-        """Checkpoint and truncate the write-ahead log, so that it contains no wiped secrets."""
+    def _empty_log(self, *, waits: bool) -> None:
+        """Checkpoint and truncate the write-ahead log, so that it contains no wiped secrets.
+
+        While it `waits` for a reader, all writes wait too.
+        """
         try:
-            is_busy = self._writer.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()[0]["busy"]
+            with nullcontext() if waits else _without_waiting(self._writer):
+                is_busy = self._writer.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()[0]["busy"]
             obstacle = "another connection uses it" if is_busy else ""
         except sqlite3.Error as exc:
             obstacle = str(exc)
-        if obstacle and not self._may_keep_secrets:
+        if obstacle and not self._is_log_blocked:
             log.info("cannot truncate the write-ahead log now: %s. provd will try again", obstacle)
-        self._may_keep_secrets = bool(obstacle)
+        self._is_log_blocked = bool(obstacle)
 
     def close(self) -> None:
         self._reader.close()
@@ -305,10 +304,13 @@ def open_store(path: Path) -> Iterator[Store]:
         yield store
 
 
-def _has_log(path: Path) -> bool:
-    """Whether the write-ahead log of the database has any content."""
-    log_path = path.with_name(f"{path.name}-wal")
-    return log_path.exists() and log_path.stat().st_size > 0
+@contextmanager
+def _without_waiting(db: Db) -> Iterator[None]:
+    db.execute("PRAGMA busy_timeout = 0")
+    try:
+        yield
+    finally:
+        db.execute(f"PRAGMA busy_timeout = {BUSY_MILLISECONDS}")
 
 
 def _forget_unkeyed_requests(db: Db) -> None:
@@ -454,6 +456,7 @@ def connect(path: Path) -> Db:
         db.execute(f"PRAGMA busy_timeout = {BUSY_MILLISECONDS}")
         db.execute("PRAGMA journal_mode = WAL")
         db.execute("PRAGMA synchronous = FULL")
+        db.execute(f"PRAGMA journal_size_limit = {KEPT_LOG_BYTES}")
         db.execute("PRAGMA foreign_keys = ON")
         db.execute("PRAGMA trusted_schema = OFF")
         # Overwrite deleted keys on disk.

@@ -16,6 +16,7 @@ from package.store.deleted_secret import deleted_under_reader, files_with_secret
 from provd.domain.errors import StoreDamaged, StoreError, StoreUnavailable
 from provd.store.database import (
     BUSY_MILLISECONDS,
+    KEPT_LOG_BYTES,
     Db,
     Store,
     migrate,
@@ -25,6 +26,7 @@ from provd.store.database import (
     statements,
     transaction,
 )
+from provd.store.read_only import open_read_only
 from support.disk_trouble import damage, locked, small_disk
 from support.timeouts import TIMEOUT
 
@@ -392,14 +394,36 @@ async def test_a_deleted_secret_is_erased_when_another_reader_has_ended(tmp_path
     assert caplog.text.count("cannot truncate the write-ahead log") == 1
 
 
-async def test_a_deleted_secret_is_erased_when_a_reader_has_outlasted_a_restart(tmp_path):
+async def test_a_deleted_secret_is_erased_when_a_reader_has_outlasted_a_restart(tmp_path, caplog):
     with open_store(tmp_path / "provd.db") as store:
         reader = await deleted_under_reader(store)
+    caplog.set_level("INFO")
     with reader as db, open_store(tmp_path / "provd.db") as store:
+        assert "cannot truncate the write-ahead log" in caplog.text
         db.rollback()
         assert files_with_secret(store.path)
         await store.erase_deleted_secrets()
         assert files_with_secret(store.path) == []
+
+
+async def test_only_the_first_deletion_waits_for_another_reader(tmp_path):
+    statements = []
+    with open_store(tmp_path / "provd.db") as store, await deleted_under_reader(store):
+        store._writer.set_trace_callback(statements.append)
+        await store.write(lambda db: db.execute(SIGHTING, ("a",)), deletes_secrets=True)
+    checkpoint = statements.index("PRAGMA wal_checkpoint(TRUNCATE)")
+    assert statements[checkpoint - 1] == "PRAGMA busy_timeout = 0"
+
+
+async def test_the_log_shrinks_after_a_reader_has_let_it_grow(tmp_path):
+    log = tmp_path / "provd.db-wal"
+    with open_store(tmp_path / "provd.db") as store:
+        with open_read_only(store.path):
+            await store.write(lambda db: db.execute(SIGHTING, ("u" * KEPT_LOG_BYTES,)))
+            assert log.stat().st_size > KEPT_LOG_BYTES
+        await store.write(lambda db: db.execute(SIGHTING, ("a",)))
+        await store.write(lambda db: db.execute(SIGHTING, ("b",)))
+        assert log.stat().st_size <= KEPT_LOG_BYTES
 
 
 async def test_a_cached_query_runs_again_after_a_commit(tmp_path: Path) -> None:
