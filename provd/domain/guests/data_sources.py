@@ -27,7 +27,7 @@ class RankReason(Enum):
     """Why a source has its rank. The value ends a sentence about that source."""
 
     CHOSEN = "was chosen"
-    ONLY = "is the only source that provd has found"
+    ONLY = "is the only kind of source that provd has found"
     MOST_COMPLETE = "has the most volumes"
     NEWEST = "has the newest data"
     NOT_CHOSEN = "was not chosen"
