@@ -99,6 +99,8 @@ class Store:
         """Whether the writer's thread can commit at any moment."""
         self._is_log_blocked = False
         """Whether the log could not be emptied, so that the files may still contain deleted secrets."""
+        self._has_waited_in_vain = False
+        """Whether a write has already waited for the reader that blocks the log."""
         self._cached: dict[Hashable, Any] = {}
         self._cached_version = 0
         if overwrites_deleted:
@@ -216,7 +218,7 @@ class Store:
         self._commit(writes)
         self._is_changing = False  # Further read transactions could keep the log from being emptied.
         if any(write.deletes_secrets and isinstance(write.result, outcome.Value) for write in writes):
-            self._empty_log(waits=not self._is_log_blocked)
+            self._empty_log(waits=not self._has_waited_in_vain)
 
     def _commit(self, writes: Sequence[Write]) -> None:
         """Run the writes in one transaction, and set their results.
@@ -272,6 +274,7 @@ class Store:
         if obstacle and not self._is_log_blocked:
             log.info("cannot truncate the write-ahead log now: %s. provd will try again", obstacle)
         self._is_log_blocked = bool(obstacle)
+        self._has_waited_in_vain = self._is_log_blocked and (waits or self._has_waited_in_vain)
 
     def close(self) -> None:
         self._reader.close()

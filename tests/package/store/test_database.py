@@ -406,13 +406,19 @@ async def test_a_deleted_secret_is_erased_when_a_reader_has_outlasted_a_restart(
         assert files_with_secret(store.path) == []
 
 
-async def test_only_the_first_deletion_waits_for_another_reader(tmp_path):
-    statements = []
-    with open_store(tmp_path / "provd.db") as store, await deleted_under_reader(store):
+async def test_only_the_first_deletion_after_a_start_waits_for_another_reader(tmp_path):
+    async def deletion_waits(store):
+        statements = []
+        store._writer.execute("PRAGMA busy_timeout = 10")
         store._writer.set_trace_callback(statements.append)
-        await store.write(lambda db: db.execute(SIGHTING, ("a",)), deletes_secrets=True)
-    checkpoint = statements.index("PRAGMA wal_checkpoint(TRUNCATE)")
-    assert statements[checkpoint - 1] == "PRAGMA busy_timeout = 0"
+        await store.write(lambda db: db.execute("DELETE FROM sightings"), deletes_secrets=True)
+        return "PRAGMA busy_timeout = 0" not in statements
+
+    with open_store(tmp_path / "provd.db") as store:
+        reader = await deleted_under_reader(store)
+    with reader, open_store(tmp_path / "provd.db") as store:
+        assert await deletion_waits(store)
+        assert not await deletion_waits(store)
 
 
 async def test_the_log_shrinks_after_a_reader_has_let_it_grow(tmp_path):
