@@ -70,16 +70,21 @@ def _require_no_newer_replica(
     """Raise `ClusterFailed` for a newer replica that the owner has not declined, also if it is now gone."""
     shown = planned.shown
     is_newer = f"is newer than {backup.volume}"
+    caution = ""
     if shown is not None and shown.volume == backup.volume and shown.timestamp != int(backup.at.timestamp()):
         # Each node reads the time in a backup's file name in its own time zone. Either time can be right.
         backup = evolve(backup, at=min(backup.at, datetime.fromtimestamp(shown.timestamp, UTC)))
-        is_newer = f"may be newer than {backup.volume} (the nodes read its time in different time zones)"
+        is_newer = f"may be newer than {backup.volume}"
+        caution = (
+            ". The nodes read the backup's time in different time zones, so provd may recommend the "
+            "older of the two. The backup's name has the local time of the node that has made it"
+        )
     guest = evolve(guest, backup=backup)
     declined = shown.declined_replica if shown is not None else None
     if declined is not None and rank_sources(guest).newer_replica_timestamp > declined:
         raise ClusterFailed(
             f"its replica {is_newer}, and the plan has not warned of that. "
-            f"`provd host guests {context.host.hostname}` offers that replica"
+            f"`provd host guests {context.host.hostname}` offers that replica{caution}"
         )
     seen = planned.replica
     if (
@@ -89,7 +94,7 @@ def _require_no_newer_replica(
     ):
         raise ClusterFailed(
             f"{seen.node} had a replica that {is_newer}, but provd no longer finds it. "
-            f"`provd host guests {context.host.hostname}` searches again, and offers what it finds"
+            f"`provd host guests {context.host.hostname}` searches again, and offers what it finds{caution}"
         )
 
 
