@@ -65,18 +65,13 @@ class Lab:
             state.tasks = [task for task in state.tasks if task.type != "vzdump"]
             state.tasks += [Task(node="pve3", id=name)] if name else []
 
-    async def own_lines(self, operation):
-        """The watch of the nodes adds its line on the node's health at any time."""
-        lines = await self.world.messages(operation)
-        return [line for line in lines if not line.startswith(("pve3 is being ", "pve3 enters "))]
-
     async def next_look(self, operation):
         """Why it waits, after a look that began after this call."""
         for _ in range(2):
             name = f"mark{next(self.numbers)}x"
             self.set_backup(name)
             said = await self.world.when(
-                partial(self.own_lines, operation),
+                partial(self.world.own_messages, operation),
                 lambda lines, name=name: name in lines[-1] or not lines[-1].startswith(("waiting", HOLDS)),
             )
             assert name in said[-1], "it has passed the gate"

@@ -101,7 +101,7 @@ async def test_a_profile_can_be_applied_again(tmp_path: Path) -> None:
             ("data disks", "time servers", "packages", "kernel arguments"), "done"
         )
         assert [step["detail"] for step in steps[:2]] == ["no change needed"] * 2
-        assert "reboot nuc1" in (await world.messages(again))[-2]
+        assert "reboot nuc1" in (await world.own_messages(again))[-2]
         assert machine.boots == boots
         assert machine.wipes() == 1
         assert (await world.host(host))["state"] == "ready"

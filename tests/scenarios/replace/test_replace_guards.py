@@ -73,7 +73,7 @@ async def test_it_waits_while_the_cluster_has_no_quorum(tmp_path, release):
     async with held_replacement(tmp_path) as (world, _, host, operation):
         await world.node_down("pve2")
         release()
-        now = await world.when(lambda: world.messages(operation), lambda lines: lines[-1] != HOLDS)
+        now = await world.when(lambda: world.own_messages(operation), lambda lines: lines[-1] != HOLDS)
         assert "Bring pve2 back" in now[-1]
         assert (await world.host(host))["state"] == "registered"
 

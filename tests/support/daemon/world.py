@@ -325,6 +325,11 @@ class World:
         """The messages of the operation's activity, oldest first."""
         return [line["message"] for line in await self.activity(operation)]
 
+    async def own_messages(self, operation: Json) -> list[str]:
+        """Like `messages`, without those on the node's health, which can come at any time."""
+        lines = await self.activity(operation)
+        return [line["message"] for line in lines if not line["event"].startswith("node.")]
+
     async def events(self, operation: Json) -> list[str]:
         """The events of the operation's activity, oldest first."""
         return [line["event"] for line in await self.activity(operation)]
