@@ -5,6 +5,7 @@ import re
 import shlex
 from collections.abc import Collection
 
+import httpx
 import trio
 from attrs import Factory, define, evolve
 
@@ -135,7 +136,12 @@ class Terminal:
         world = self.site.world
 
         async def is_awaited() -> bool:
-            hosts = (await world.call("GET", "/api/hosts"))["hosts"]
+            try:
+                hosts = (await world.call("GET", "/api/hosts"))["hosts"]
+            except httpx.TransportError:
+                if world.proxy.open.is_set():
+                    raise
+                return False  # The test restarts the daemon.
             host = next((host for host in hosts if host["mac"] == machine.mac), {"state": ""})
             # An inspection leaves the state as it is.
             return host["state"] == "pxe_ready" or (
