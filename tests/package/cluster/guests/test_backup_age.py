@@ -158,7 +158,8 @@ async def test_a_replica_must_be_older_than_the_backup_in_the_time_zones_of_both
     context = await replacement(parts, shown=shown, replica=seen)
     shifted = evolve(REPLICATED.backup, at=SHOWN + timedelta(hours=backup_shift))
     found = evolve(REPLICATED, replica=replica if is_still_found else None, backup=shifted)
-    with pytest.raises(ClusterFailed, match=r"may be newer.*time zones") if stops else nullcontext():
+    warning = r"may be newer.*time zones, so provd may recommend the older"
+    with pytest.raises(ClusterFailed, match=warning) if stops else nullcontext():
         require_planned_age(context, found, shifted)
 
 
