@@ -3,13 +3,15 @@
 The lock is a separate file, because the JSON file is replaced as a whole.
 """
 
+import errno
 import fcntl
 import json
 import os
+import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Any
+from typing import IO, Any
 
 from deploy.lab.runtime import SIMULATOR
 
@@ -44,5 +46,18 @@ def write_document(path: Path, document: dict[str, Any]) -> None:
 def exclusive(path: Path) -> Iterator[None]:
     """Hold the lock. Blocks the thread, so the block must not await."""
     with path.with_suffix(".lock").open("a") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+        except OSError as error:
+            if error.errno != errno.EOPNOTSUPP:
+                raise
+            _poll_for_lock(lock)  # In a virtual machine: virtiofsd refuses to wait.
         yield
+
+
+def _poll_for_lock(lock: IO[str]) -> None:
+    while True:
+        with suppress(BlockingIOError):
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            return
+        time.sleep(0.02)

@@ -41,7 +41,7 @@ _SHARED = (
 )
 STAGES = {
     "installer": (*_SHARED, "loop", "isofs", "vfat", "nls_cp437", "nls_ascii"),
-    "installed": (*_SHARED, "bridge"),
+    "installed": (*_SHARED, "bridge", "virtiofs"),
 }
 """The modules for each stage."""
 

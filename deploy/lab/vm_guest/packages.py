@@ -55,7 +55,12 @@ def release_package(package: str, release: str, cache: Path) -> Path:
 
 def newer_files(package: str, cache: Path) -> Path:
     """The directory with the files of Debian 13's package. Raises `CannotFetch`."""
-    return _unpack(newer_package(package, cache))
+    return release_files(package, NEWER_DEBIAN, cache)
+
+
+def release_files(package: str, release: str, cache: Path) -> Path:
+    """The directory with the files of a package from the Debian with this code name. Raises `CannotFetch`."""
+    return _unpack(release_package(package, release, cache))
 
 
 def _download(package: str, directory: Path, places: Mapping[str, str]) -> Path:

@@ -21,18 +21,21 @@ def accelerator(cpu_info: Path = Path("/proc/cpuinfo"), kvm: Path = Path("/dev/k
     return KVM if hardware and os.access(kvm, os.R_OK | os.W_OK) else SOFTWARE_EMULATION
 
 
-def qemu_arguments(*, uuid: str, serial: str, root: Path, cluster: Path | None = None) -> list[str]:
+def qemu_arguments(*, uuid: str, serial: str, root: Path, cluster: Path, virtiofsd_fd: int) -> list[str]:
     """Arguments for `qemu-system-x86_64`, without firmware, disk, NIC and console.
 
     `root` is shared with the machine. `cluster` is the directory of a simulated cluster that the installed
-    system can join and change. `uuid` and `serial` are the machine's DMI data. With software emulation, a
-    second CPU makes it slower.
+    system can join and change, and `virtiofsd_fd` is the connection to its server. `uuid` and `serial` are
+    the machine's DMI data. With software emulation, a second CPU makes it slower.
     """
-    settings = {"python": str(PYTHON), "project": str(PROJECT)}
+    settings = {"python": str(PYTHON), "project": str(PROJECT), "cluster": str(cluster.resolve())}
     arguments = [
         *accelerator(),
-        "-m",
-        "768",
+        # virtiofsd reads and writes the memory of the machine.
+        "-object",
+        "memory-backend-memfd,id=memory,size=768M,share=on",
+        "-machine",
+        "memory-backend=memory",
         # With the default chipset, Linux needs half a second to find the interrupt of each PCI device.
         "-machine",
         "q35,sata=off,smbus=off",
@@ -45,25 +48,19 @@ def qemu_arguments(*, uuid: str, serial: str, root: Path, cluster: Path | None =
         "virtio-rng-pci,addr=1c",
         "-smbios",
         f"type=1,manufacturer=provd,product=Lab machine,serial={_quoted(serial)},uuid={uuid}",
-        *_share("hostroot", "1d", str(root), ",readonly=on"),
+        # The shares have their own PCI slots, so that NICs and disks keep theirs.
+        "-fsdev",
+        f"local,id=hostroot,path={_quoted(str(root))},security_model=none,multidevs=remap,readonly=on",
+        "-device",
+        "virtio-9p-pci,fsdev=hostroot,mount_tag=hostroot,addr=1d",
+        "-chardev",
+        f"socket,id=cluster,fd={virtiofsd_fd}",
+        "-device",
+        "vhost-user-fs-pci,chardev=cluster,tag=cluster,addr=1e",
     ]
-    if cluster is not None:
-        settings["cluster"] = str(cluster.resolve())
-        arguments += _share("cluster", "1e", settings["cluster"])
     for name, value in settings.items():
         arguments += ["-fw_cfg", f"name=opt/provd/{name},string={_quoted(value)}"]
     return arguments
-
-
-def _share(tag: str, slot: str, directory: str, more: str = "") -> list[str]:
-    """A 9p share in its own PCI slot, so that NICs and disks keep theirs."""
-    options = f"id={tag},path={_quoted(directory)},security_model=none,multidevs=remap{more}"
-    return [
-        "-fsdev",
-        f"local,{options}",
-        "-device",
-        f"virtio-9p-pci,fsdev={tag},mount_tag={tag},addr={slot}",
-    ]
 
 
 def _quoted(value: str) -> str:

@@ -27,4 +27,4 @@ def _failures(vm_lab: VmLab) -> Iterator[str]:
             if any(words in line for words in _LAST_WORDS):
                 yield f"{machine.name}: {line}"
         if machine.has_crashed:
-            yield f"the QEMU of {machine.name} has crashed: {machine.log.read_text()}"
+            yield f"the QEMU or virtiofsd of {machine.name} has crashed: {machine.log.read_text()}"

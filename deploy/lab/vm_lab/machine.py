@@ -3,6 +3,7 @@
 import re
 import shutil
 import signal
+import socket
 from collections.abc import Sequence
 from enum import StrEnum
 from pathlib import Path
@@ -14,6 +15,7 @@ from deploy.lab.vm_guest.packages import default_cache, newer_files
 from deploy.lab.vm_guest.qemu import qemu_arguments
 from deploy.lab.vm_guest.shared_files import share_files
 from deploy.lab.vm_lab import processes
+from deploy.lab.vm_lab.cluster_share import start_virtiofsd
 from deploy.lab.vm_lab.lan import Lan
 
 DISK_MIB = 1024
@@ -84,6 +86,7 @@ class VirtualMachine:
     has_pxe: bool = True
     """Without PXE, any OVMF uses HTTP boot."""
     process: trio.Process | None = field(default=None)
+    virtiofsd: trio.Process | None = field(default=None)
 
     @property
     def console(self) -> str:
@@ -103,28 +106,36 @@ class VirtualMachine:
 
     @property
     def has_crashed(self) -> bool:
-        """Whether QEMU has ended although nobody has switched the machine off."""
-        return self.process is not None and self.process.poll() not in (None, 0, -signal.SIGKILL)
+        """Whether QEMU or virtiofsd has ended although nobody has switched the machine off."""
+        return any(process.poll() not in (None, 0, -signal.SIGKILL) for process in self._processes)
+
+    @property
+    def _processes(self) -> list[trio.Process]:
+        return [process for process in (self.process, self.virtiofsd) if process is not None]
 
     @property
     def log(self) -> Path:
-        """The output of QEMU itself."""
+        """The output of QEMU itself, and of virtiofsd."""
         return self.directory / "qemu.log"
 
     async def power_on(self) -> None:
         assert not self.on, f"{self.name} is on"
+        await self.power_off()  # It may have switched itself off.
         self.directory.mkdir(parents=True, exist_ok=True)
         await trio.to_thread.run_sync(self._make_parts)
         shown = share_files(self.directory / "shown")
-        command = self.lan.inside(self.lan.lan, shown.beneath(self._command(shown.directory)))
-        self.process = await processes.start(command, self.log)
+        with socket.socket(socket.AF_UNIX) as connection:
+            self.virtiofsd = await start_virtiofsd(self.cluster_dir, connection, self.log)
+            qemu = self._command(shown.directory, connection.fileno())
+            command = self.lan.inside(self.lan.lan, shown.beneath(qemu))
+            self.process = await processes.start(command, self.log, pass_fds=[connection.fileno()])
 
     async def power_off(self) -> None:
         """Cut the power without a warning."""
-        if self.process is not None:
-            self.process.kill()
+        for process in self._processes:
+            process.kill()
             with trio.CancelScope(shield=True):  # killed, so this is fast
-                await self.process.wait()
+                await process.wait()
 
     def _make_parts(self) -> None:
         disk = self.directory / "disk.img"
@@ -136,11 +147,13 @@ class VirtualMachine:
                 if not (self.directory / name).exists():
                     shutil.copy(source, self.directory / name)
 
-    def _command(self, root: Path) -> list[str]:
+    def _command(self, root: Path, virtiofsd_fd: int) -> list[str]:
         first, second = (",bootindex=0", ",bootindex=1") if self.force_boot_order else ("", "")
         nic = f"virtio-net-pci,netdev=lan,mac={self.mac}{first}"
         program = "qemu-system-x86_64"
-        inside = self._inside(root)
+        inside = qemu_arguments(
+            uuid=self.uuid, serial=self.name, root=root, cluster=self.cluster_dir, virtiofsd_fd=virtiofsd_fd
+        )
         if self.firmware is Firmware.ARM64:
             program = "qemu-system-aarch64"
             inside = ARM64_MACHINE
@@ -169,9 +182,6 @@ class VirtualMachine:
             *self._firmware_arguments(),
             *inside,
         ]
-
-    def _inside(self, root: Path) -> list[str]:
-        return qemu_arguments(uuid=self.uuid, serial=self.name, root=root, cluster=self.cluster_dir)
 
     def _more_disks(self) -> list[str]:
         arguments = []

@@ -26,6 +26,7 @@ from deploy.lab.vm_guest.iso import build_iso
 from deploy.lab.vm_guest.kernel_arguments import KERNEL_ARGUMENTS
 from deploy.lab.vm_guest.packages import NEWER_DEBIAN, default_cache
 from deploy.lab.vm_lab import processes
+from deploy.lab.vm_lab.cluster_share import fetch_virtiofsd
 from deploy.lab.vm_lab.lan import INTERFACE, LEASES, NODE, ROUTER6, SERVER, SUBNET, Lan, open_lan
 from deploy.lab.vm_lab.machine import Firmware, VirtualMachine
 from provd.domain.activity import Event
@@ -196,6 +197,7 @@ async def open_vm_lab(
     """
     async with AsyncExitStack() as stack:
         lan = stack.enter_context(open_lan())
+        await trio.to_thread.run_sync(fetch_virtiofsd)  # Later, a BMC would time out during the download.
         cluster = _prepare(directory, configure, clustered=clustered)
         await stack.enter_async_context(
             processes.started(lan.inside(lan.lan, dnsmasq(directory)), directory / "dnsmasq.log")

@@ -17,8 +17,8 @@ cover_host /run/provd/disk/system /run/provd/disk/work
 cluster=$(setting cluster)
 if [ -n "$cluster" ]; then
     mkdir -p "/system$cluster"
-    mount -t 9p -o trans=virtio,version=9p2000.L,cache=none,msize=512000 cluster "/system$cluster" ||
-        stuck "no 9p share cluster: start the machine with the lab's QEMU arguments"
+    mount -t virtiofs cluster "/system$cluster" ||
+        stuck "no virtiofs share cluster: start the machine with the lab's QEMU arguments"
 fi
 
 python deploy.lab.vm_guest installed "$cluster"
