@@ -26,7 +26,7 @@ def say(line: str) -> None:
 
 def main(cluster: str) -> int:
     """Run until a program requests `reboot` or `poweroff`. Returns the exit status."""
-    cluster_dir = Path(cluster) if cluster else None
+    cluster_dir = Path(cluster)
     hostname = (ROOT / "etc/hostname").read_text().strip()
     socket.sethostname(hostname)
     subprocess.run([BUSYBOX, "mkfifo", POWER], check=True)
@@ -35,14 +35,13 @@ def main(cluster: str) -> int:
     with POWER.open("r+b", buffering=0) as words:
         word = words.readline().decode().strip()
     say(f"was told to {word}")
-    if cluster_dir is not None:
-        from deploy.lab.vm_guest import pve
+    from deploy.lab.vm_guest import pve
 
-        pve.tell_cluster(ROOT, cluster_dir, online=False)
+    pve.tell_cluster(ROOT, cluster_dir, online=False)
     return REBOOT if word == "reboot" else POWER_OFF
 
 
-def start_up(hostname: str, cluster_dir: Path | None) -> None:
+def start_up(hostname: str, cluster_dir: Path) -> None:
     """The automatic steps after the start. Errors are printed, and do not stop the machine."""
     try:
         first_boot("network-pre")
@@ -54,9 +53,7 @@ def start_up(hostname: str, cluster_dir: Path | None) -> None:
         from deploy.lab.vm_guest import pve
 
         pve.start(ROOT, cluster_dir, hostname=hostname, ip=str(interface.ip))
-        if cluster_dir is not None:
-            serve = (ROOT, cluster_dir, hostname)
-            threading.Thread(target=pve.serve, args=serve, daemon=True).start()
+        threading.Thread(target=pve.serve, args=(ROOT, cluster_dir, hostname), daemon=True).start()
         first_boot("multi-user")
         say("has completed its start")
     except (OSError, subprocess.SubprocessError, ValueError, KeyError):

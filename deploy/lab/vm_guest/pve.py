@@ -24,23 +24,23 @@ _PROGRAMS = "provd-lab-programs"
 _SHOWN = ("etc", "root", "run", "usr", "var")
 
 
-def start(system: Path, cluster_dir: Path | None, *, hostname: str, ip: str) -> None:
+def start(system: Path, cluster_dir: Path, *, hostname: str, ip: str) -> None:
     """Start pve-cluster and run `pvecm updatecerts`, like pveproxy's first start. `system` is `/`."""
     fork_program_server(_PROGRAMS)
-    root = system if cluster_dir is None else shared_root(system, cluster_dir)
+    root = shared_root(system, cluster_dir)
     fresh = system / FRESH
     if fresh.exists():
         install_programs(system)
         install_pve_tools(
             root,
-            cluster_dir=cluster_dir or system / "nonexistent",
+            cluster_dir=cluster_dir,
             hostname=hostname,
             ip=ip,
             programs=_PROGRAMS,
         )
         os.sync()
         fresh.unlink()
-    elif cluster_dir is not None:
+    else:
         tell_cluster(system, cluster_dir, online=True)
     first_boot_updatecerts(root)
 

@@ -15,11 +15,9 @@ cover_host /run/provd/disk/system /run/provd/disk/work
 
 # At the same path as on the host, because the files of a simulated cluster contain paths.
 cluster=$(setting cluster)
-if [ -n "$cluster" ]; then
-    mkdir -p "/system$cluster"
-    mount -t virtiofs cluster "/system$cluster" ||
-        stuck "no virtiofs share cluster: start the machine with the lab's QEMU arguments"
-fi
+mkdir -p "/system$cluster"
+mount -t virtiofs cluster "/system$cluster" ||
+    stuck "no virtiofs share cluster: start the machine with the lab's QEMU arguments"
 
 python deploy.lab.vm_guest installed "$cluster"
 case $? in
