@@ -1,7 +1,7 @@
 """Shares the directory of the simulated cluster with a virtual machine, by virtiofs.
 
-Programs on both sides lock and replace its files, which 9p cannot do: QEMU grants every lock, and Linux 6.12
-retries a read for ever, even after SIGKILL, if a longer file has replaced the open one.
+Programs on both sides lock and replace its files. That is not safe with 9p: QEMU grants every lock, and
+Linux 6.12 retries a read for ever, even after SIGKILL, if a longer file has replaced the open one.
 """
 
 import socket
@@ -23,9 +23,10 @@ def fetch_virtiofsd() -> Path:
 async def start_virtiofsd(directory: Path, connection: socket.socket, log: Path) -> trio.Process:
     """Serve `directory`, and connect the Unix socket `connection` for QEMU.
 
-    The server ends when that connection is closed, which releases the locks of the machine.
+    The server ends when that connection is closed, and then logs "Unexpected poll revents". Its end releases
+    the locks of the machine, which a reset in QEMU does not.
     """
-    source = str(directory.resolve()).replace("\\", "\\\\").replace(",", "\\,")
+    source = str(await trio.Path(directory).resolve()).replace("\\", "\\\\").replace(",", "\\,")
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind("")  # Linux chooses an abstract address.
         listener.listen()

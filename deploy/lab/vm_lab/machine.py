@@ -107,11 +107,9 @@ class VirtualMachine:
     @property
     def has_crashed(self) -> bool:
         """Whether QEMU or virtiofsd has ended although nobody has switched the machine off."""
-        return any(process.poll() not in (None, 0, -signal.SIGKILL) for process in self._processes)
-
-    @property
-    def _processes(self) -> list[trio.Process]:
-        return [process for process in (self.process, self.virtiofsd) if process is not None]
+        if self.virtiofsd is not None and self.virtiofsd.poll() not in (None, 0):
+            return True
+        return self.process is not None and self.process.poll() not in (None, 0, -signal.SIGKILL)
 
     @property
     def log(self) -> Path:
@@ -120,7 +118,7 @@ class VirtualMachine:
 
     async def power_on(self) -> None:
         assert not self.on, f"{self.name} is on"
-        await self.power_off()  # It may have switched itself off.
+        await self.power_off()  # Ends the virtiofsd of a machine that has switched itself off.
         self.directory.mkdir(parents=True, exist_ok=True)
         await trio.to_thread.run_sync(self._make_parts)
         shown = share_files(self.directory / "shown")
@@ -132,7 +130,9 @@ class VirtualMachine:
 
     async def power_off(self) -> None:
         """Cut the power without a warning."""
-        for process in self._processes:
+        started = [process for process in (self.process, self.virtiofsd) if process is not None]
+        self.virtiofsd = None  # It fails if QEMU ends during a request, which is no crash.
+        for process in started:
             process.kill()
             with trio.CancelScope(shield=True):  # killed, so this is fast
                 await process.wait()

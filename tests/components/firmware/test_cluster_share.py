@@ -90,7 +90,7 @@ async def test_files_are_replaced_and_locked_as_on_one_computer(tmp_path):
             await guest.stdin.send_all(b"read\n")
             assert await next_line(guest) == "read short, then much longer"
 
-            with exclusive(path):
+            with exclusive(path):  # It may await, because no other task takes this lock.
                 await guest.stdin.send_all(b"lock\n")
                 assert await next_line(guest) == "waiting"
                 replace_file(path, b"changed")

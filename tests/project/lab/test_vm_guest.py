@@ -171,7 +171,9 @@ def test_first_boot_lies_where_the_installer_puts_it() -> None:
 
 def test_qemu_arguments_name_what_the_guest_looks_for(tmp_path: Path) -> None:
     """Commas in paths are escaped. Directories of this machine are shared read-only."""
-    arguments = qemu_arguments(uuid=UUID, serial="S1", root=tmp_path, cluster=tmp_path / "a,b", virtiofsd_fd=3)
+    arguments = qemu_arguments(
+        uuid=UUID, serial="S1", root=tmp_path, cluster=tmp_path / "a,b", virtiofsd_fd=3
+    )
     assert f"name=opt/provd/cluster,string={tmp_path}/a,,b" in arguments
     (root,) = (word for word in arguments if word.startswith("local,id=hostroot"))
     assert "readonly=on" in root.split(",")
