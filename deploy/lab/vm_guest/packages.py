@@ -49,6 +49,11 @@ def release_package(package: str, release: str, cache: Path) -> Path:
         "Dir::Etc::sourcelist": str(sources),
         "Dir::Etc::sourceparts": "/dev/null",
         "Dir::State::lists": str(lists),
+        # Otherwise apt can choose a version that is only installed on this computer, or none.
+        "Dir::State::status": "/dev/null",
+        "Dir::Etc::preferences": "/dev/null",
+        "Dir::Etc::preferencesparts": "/dev/null",
+        "APT::Default-Release": "",
     }
     return _download(package, directory, places)
 
