@@ -15,6 +15,7 @@ from pathlib import Path
 import httpx
 import trio
 
+from deploy.lab.vm_guest.packages import CannotFetch
 from deploy.lab.vm_lab.machine import Firmware
 from deploy.lab.vm_lab.vm_lab import VmLab, open_vm_lab
 
@@ -36,7 +37,7 @@ def main() -> int:
     status = 1
     try:
         status = trio.run(show, options)
-    except* (RuntimeError, OSError, httpx.HTTPError) as group:
+    except* (RuntimeError, OSError, httpx.HTTPError, CannotFetch) as group:
         say(f"stopped: {group.exceptions[0]}")
     return status
 
