@@ -49,7 +49,7 @@ def release_package(package: str, release: str, cache: Path) -> Path:
         "Dir::Etc::sourcelist": str(sources),
         "Dir::Etc::sourceparts": "/dev/null",
         "Dir::State::lists": str(lists),
-        # Otherwise apt can choose a version that is only installed on this computer, or none.
+        # This computer's installed packages, pins and default release can hide the release's version.
         "Dir::State::status": "/dev/null",
         "Dir::Etc::preferences": "/dev/null",
         "Dir::Etc::preferencesparts": "/dev/null",
@@ -128,5 +128,5 @@ def _run(command: list[str], directory: Path) -> str:
     except FileNotFoundError as exc:
         raise CannotFetch(f"{command[0]} is missing: the lab's virtual machines need Debian") from exc
     except subprocess.CalledProcessError as exc:
-        raise CannotFetch(f"{' '.join(command)}: {exc.stderr.strip()}") from exc
+        raise CannotFetch(f"{command[0]} has failed: {exc.stderr.strip()}") from exc
     return done.stdout

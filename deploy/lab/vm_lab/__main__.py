@@ -18,6 +18,7 @@ import trio
 from deploy.lab.vm_guest.packages import CannotFetch
 from deploy.lab.vm_lab.machine import Firmware
 from deploy.lab.vm_lab.vm_lab import VmLab, open_vm_lab
+from provd.domain.errors import flatten_errors
 
 WHOLE = (Firmware.UEFI, Firmware.UEFI_HTTP, Firmware.SECURE_BOOT, Firmware.BIOS)
 """Firmware with which a rebuild completes."""
@@ -38,7 +39,7 @@ def main() -> int:
     try:
         status = trio.run(show, options)
     except* (RuntimeError, OSError, httpx.HTTPError, CannotFetch) as group:
-        say(f"stopped: {group.exceptions[0]}")
+        say(f"stopped: {flatten_errors(group)[0]}")
     return status
 
 

@@ -1,4 +1,4 @@
-"""The lab's downloads from another Debian than that of this computer, with the real apt."""
+"""The lab's downloads from a different Debian release, with the real apt."""
 
 import pytest
 
