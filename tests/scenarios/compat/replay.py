@@ -7,6 +7,7 @@ from datetime import timedelta
 import trio
 from quart_trio import QuartTrio
 
+from deploy.lab.cluster.node.machine import Machine as NodeMachine
 from deploy.lab.cluster.state import ClusterState, Guest
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.root_directory import write_file
@@ -65,10 +66,26 @@ class Replay:
         self.machine = self.world.node_machine(3)
         await self.boot()
 
+    def prepare_old_system(self):
+        """The node is off, and its disk is as the release has left it before the reboot."""
+        self.machine = self.world.node_machine(3)
+        root = self.machine.root
+        old_system = self.snapshot["old_system"]
+        key = snapshots.corosync_key(root)
+        key.rename(key.with_name(old_system["key_name"]))
+        for path, text in old_system["files"].items():
+            write_file(root / path, text.replace(f"{snapshots.NODE_ROOT}/", f"{root}/"))
+        with NodeMachine(root).edit() as node:
+            node.disabled_units = old_system["disabled_units"]
+        for name, digest in snapshots.digests(root).items():
+            self.snapshot["rows"] = self.snapshot["rows"].replace(old_system["digests"][name], digest)
+
     async def install(self, name, state):
         """Let the machine get as far as `state`, with the answer file and the script of the release."""
         files = snapshots.load(self.release / f"installation-{name}.yaml")
-        self.machine = self.world.machine(3)
+        # From 0.9.0 on, the cluster lists the old system until the installer has its answer file.
+        is_listed = state in ("pxe_booted", "installing") and "pve3" in self.snapshot["members"]
+        self.machine = self.world.node_machine(3) if is_listed else self.world.machine(3)
         self.world.judge.is_replaying = True
         self.responses = {"ipxe": INSTALLER, "file": f'\ntoken = "{files["iso_token"]}"\n'}
         if state == "pxe_booted":

@@ -8,7 +8,6 @@ import shutil
 import sqlite3
 import sys
 import tarfile
-import time
 import zlib
 from contextlib import asynccontextmanager, closing
 from functools import partial
@@ -20,10 +19,11 @@ import trio
 from nacl.secret import Aead
 
 import provd
-from deploy.lab.cluster.guests import ha
-from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
-from deploy.lab.cluster.storage import contents, transfers
+from deploy.lab.cluster.node.machine import Machine as NodeMachine
+from deploy.lab.cluster.state import Guest, Storage
+from deploy.lab.cluster.storage import contents
 from deploy.lab.installer_image import write_installer_iso
+from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from deploy.lab.machine.root_directory import write_file
@@ -35,12 +35,19 @@ from scenarios.compat.observed import observe
 from scenarios.recovery.faulty_programs import faulty, held
 from scenarios.recovery.guest_tasks import add_guests, order
 from scenarios.recovery.rescued_guests import add_guests as add_returning_guests
+from scenarios.replace.lost_nodes import add_container
 from support.daemon.world import Machine, open_world
 
 OUT = Path("recorded")
 SECONDS = 900
-NOT_RECORDED = ("usr/local/", "etc/ssh/", "root/.ssh/")
+NOT_RECORDED = ("usr/local/", "etc/ssh/", "root/.ssh/", "var/log/", "var/lib/apt/repository")
 UNDO_FILES = "priv/provd-paused-replication/*.json"
+REBOOT_FILES = (
+    "etc/corosync/authkey.units-of-provd",
+    "etc/systemd/system/*/provd-*",
+    "var/lib/provd-start-guests",
+)
+"""What provd writes on a node before it reboots it."""
 LISTS = ("hosts", "operations", "activity?limit=1000", "sightings", "images", "images/uploads")
 OPTIONS = {
     "address": {"cidr": "192.0.2.13/24", "gateway": "192.0.2.1", "dns": "192.0.2.53"},
@@ -124,18 +131,20 @@ async def take(world, name, condition="operations WHERE outcome IS NULL", **more
     (OUT / "schema.sql").write_text(schema)
 
 
-async def take_with_volumes(world, name, *condition):
+async def take_with_volumes(world, name, *condition, **more):
     """Take a snapshot that also has the guests' settings and data, and provd's files in /etc/pve."""
     state = json.loads(world.cluster.read().dump())
     pve = world.cluster.pve
     contents = {key: state[key] for key in ("guests", "volumes", "storages", "replication", "ha_resources")}
     kept = (*pve.glob("nodes/*/*/*.conf.*"), *pve.glob(UNDO_FILES))
     files = {str(file.relative_to(pve)): file.read_text() for file in kept}
-    await take(world, f"stopped/{name}", *condition, contents=json.dumps(contents), cluster_files=files)
+    await take(
+        world, f"stopped/{name}", *condition, contents=json.dumps(contents), cluster_files=files, **more
+    )
 
 
 def trim_settings(db):
-    """The saved programs and SSH files of a simulated machine have paths of the computer that runs it."""
+    """The saved programs, logs and SSH files of a simulated machine have paths of the recording computer."""
     box = Aead(snapshots.SEALING_KEY)
     table = "snapshots"
     context_of = "seal_context"
@@ -246,8 +255,35 @@ async def rebuild():
         assert (await world.until_over(operation))["outcome"] == "done"
 
 
+async def node_with_guests(world):
+    """VM 100 migrates live. CT 101 stays on the node, and is off during its reboot."""
+    machine, host = await cluster_node(world)
+    add_container(world, 101, "pve3")
+    with world.cluster.edit() as state:
+        state.guests.append(Guest(vmid=100, node="pve3"))
+        contents.write(state, "pve3", "local-lvm:vm-101-disk-0", "last write")
+    return machine, host
+
+
+async def take_with_old_system(world, name, machine, condition):
+    """Take a snapshot that also has what provd has changed on the disk of a node before its reboot."""
+    root = machine.root
+    files = {
+        str(file.relative_to(root)): file.read_text().replace(str(root), snapshots.NODE_ROOT)
+        for pattern in REBOOT_FILES
+        for file in root.glob(pattern)
+    }
+    old_system = {
+        "files": files,
+        "key_name": snapshots.corosync_key(root).name,
+        "disabled_units": NodeMachine(root).read().disabled_units,
+        "digests": snapshots.digests(root),
+    }
+    await take_with_volumes(world, name, condition, old_system=old_system)
+
+
 async def rebuild_before_boot():
-    """The node has left its cluster. Its disk is intact, and it has not yet booted by PXE."""
+    """The node is disabled and rebooted. Its cluster still lists it, and it has not yet booted by PXE."""
 
     async with running() as world:
         machine, host = await cluster_node(world)
@@ -256,8 +292,33 @@ async def rebuild_before_boot():
         machine.pace = SECONDS  # It stays in its firmware.
         await world.rebuild(host, drain=True)
         await machine.wait_phase(Phase.FIRMWARE)
-        has_left = "steps, departures WHERE name = 'boot' AND started_at NOT NULL AND stage = 'left'"
-        await take(world, "stopped/rebuild-left", has_left)
+        waits = "steps WHERE name = 'boot' AND started_at NOT NULL"
+        await take_with_old_system(world, "rebuild-disabled", machine, waits)
+
+
+async def rehearsal():
+    """The node has been rebooted, and has not yet booted by PXE."""
+
+    async with running() as world:
+        machine, _ = await node_with_guests(world)
+        machine.pace = SECONDS  # It stays in its firmware.
+        await world.call("POST", "/api/hosts/1/rehearse", {"shut_down_guests": True}, expect=202)
+        await machine.wait_phase(Phase.FIRMWARE)
+        waits = "steps WHERE name = 'rehearse_installer' AND started_at NOT NULL"
+        await take_with_old_system(world, "rehearsal", machine, waits)
+
+
+async def failed_boot():
+    """The node hangs in its boot loader, so its rebuild has failed. provd waits for its old system."""
+
+    async with running() as world:
+        machine, host = await node_with_guests(world)
+        machine.faults = Faults(hangs_in="loader")
+        operation = await world.rebuild(host, drain=True, back_up_guests=True)
+        await machine.wait_phase(Phase.HANGING)
+        await world.set_deadline((await world.host(host))["state"], 1)
+        assert (await world.until_over(operation))["outcome"] == "failed"
+        await take_with_old_system(world, "failed-boot", machine, "ways_back")
 
 
 async def printed(directory, words):
@@ -336,43 +397,6 @@ async def dead_node():
         await world.call("POST", "/api/hosts/1/guests/check")
         assert (await order(world, 103, "replica"))["outcome"] == "done"
         await take(world, "stopped/replica-started", "leftovers")
-
-
-async def failover():
-    """HA starts VM 100 from its replica. Without an operation, 0.8.0 removes its job and renames its volume.
-
-    When pve3 is back, its pool has no room for a new replica, so the job stays removed.
-    """
-
-    disk = "tank:vm-100-disk-0"
-    async with running() as world:
-        machine, _ = await cluster_node(world)
-        guest = Guest(vmid=100, node="pve3", config={"scsi0": f"{disk},size=1G"})
-        job = ReplicationJob(id="100-0", guest=100, source="pve3", target="pve1")
-        with world.cluster.edit() as state:
-            state.storages.append(Storage(storage="tank", type="zfspool"))
-            state.guests.append(guest)
-            state.replication.append(job)
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
-            contents.write(state, "pve3", disk, "replicated")
-            transfers.replicate(state, guest, job, time.time() - 300)
-            contents.describe(state)
-            contents.write(state, "pve3", disk, "before the failover")
-        await world.call("POST", "/api/hosts/1/snapshots")
-        await world.power_off(machine)
-        is_removed = "paused_replication WHERE record ->> '$.jobs[0].is_gone'"
-        (await copy_when(world, is_removed)).close()
-        with world.cluster.edit() as state:
-            ha.recover(state, "pve3")
-            contents.write(state, "pve1", disk, "after the failover")
-        await take_with_volumes(world, "jobs-removed", is_removed)
-
-        with world.cluster.edit() as state:
-            contents.storage_of(state, disk).free["pve3"] = 1 << 20
-        await world.power_on_node(machine)
-        unfinished = partial(world.call, "GET", "/api/hosts/1/leftovers")
-        await world.when(unfinished, lambda found: "a new replica needs" in str(found))
-        await take_with_volumes(world, "jobs-without-room", is_removed)
 
 
 async def replacement():
@@ -609,6 +633,7 @@ if __name__ == "__main__":
         saved_files,
         repair,
         rebuild_before_boot,
-        failover,
+        rehearsal,
+        failed_boot,
     ):
         trio.run(scenario)

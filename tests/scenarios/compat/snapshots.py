@@ -18,6 +18,8 @@ from provd.system import clock
 RELEASES = sorted((Path(__file__).parent / "releases").glob("*"))
 FIRST = "0.1.0"
 SEALING_KEY = b"a sealing key for tests only ..."
+NODE_ROOT = "/node"
+"""Stands for the root directory of a simulated machine, in the files on its disk."""
 TIME_FORMATS = {
     r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d": "%Y-%m-%dT%H:%M:%S",
     r"\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d": "%Y_%m_%d-%H_%M_%S",  # in the name of a backup
@@ -112,6 +114,21 @@ def write_state(world, release, snapshot):
         marker = world.lab.directory / "run" / f"{name}.json"
         marker.parent.mkdir(exist_ok=True)
         marker.write_text(json.dumps({"row": row, "at": at, "boot_seconds": clock.boot_seconds()}))
+
+
+def corosync_key(root):
+    """Return the file with the corosync key of a node. provd renames it to disable the node."""
+    [key] = (file for file in root.glob("etc/corosync/authkey*") if file.suffix != ".units-of-provd")
+    return key
+
+
+def digests(root):
+    """Return the digests by which provd recognizes the old system of a node. Each lab has other keys."""
+    host_keys = b"".join(file.read_bytes() for file in sorted(root.glob("etc/ssh/ssh_host_*.pub")))
+    return {
+        "corosync_key": hashlib.sha256(corosync_key(root).read_bytes()).hexdigest(),
+        "host_keys": hashlib.sha256(host_keys).hexdigest(),
+    }
 
 
 def pin_keys(world):

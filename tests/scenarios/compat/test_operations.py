@@ -39,6 +39,16 @@ async def test_a_node_that_has_left_its_cluster_boots_the_installer(tmp_path, fi
         await assert_rebuilt(world, replay)
 
 
+@stopped("rebuild-disabled")
+async def test_a_disabled_node_boots_the_installer(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        replay.prepare_old_system()
+        await replay.update()
+        world.power_on(replay.machine)
+        await finish(replay)
+        await assert_rebuilt(world, replay)
+
+
 @stopped("rebuild-pxe_booted")
 async def test_an_installer_without_an_answer_file_gets_one(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):

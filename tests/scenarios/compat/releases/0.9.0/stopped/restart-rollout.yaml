@@ -1,0 +1,91 @@
+at: 1799060714
+members:
+- pve1
+- pve2
+- pve3
+guests: {}
+maintenance: []
+rows: |
+  INSERT INTO "activity" VALUES(1,'2027-01-04T11:05:10.758+00:00','access.token_created','info','token environment with the role admin set by the configuration',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(2,'2027-01-04T11:05:10.836+00:00','image.imported','info','token environment imported proxmox-ve_9.2-1 (Proxmox VE 9.2-1, 0 MiB), now the default image',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(3,'2027-01-04T11:05:10.985+00:00','cluster.host_key_pinned','info','pinned the host key SHA256:0L+c6/vtHiZ9KvlGG2y1kQhXL8mljAFVtAL1rCTfMxA of pve2 at the first SSH connection; to accept another one, run `provd cluster forget pve2`',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(4,'2027-01-04T11:05:11.006+00:00','cluster.host_key_pinned','info','pinned the host key SHA256:h8B6gm5vbKFrknvSmQbjF2242Ue3D9F9X7749BKTQVw of pve1 at the first SSH connection; to accept another one, run `provd cluster forget pve1`',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(5,'2027-01-04T11:05:11.192+00:00','host.registered','info','pve3 registered by token environment: 02:00:00:00:01:03, NUC',1,'pve3',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(6,'2027-01-04T11:05:11.521+00:00','host.script_fetched','info','127.0.0.1 fetched its boot script: local_disk',1,'pve3',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(7,'2027-01-04T11:05:12.848+00:00','cluster.host_key_pinned','info','pinned the host key SHA256:yKZRa5DdKkmPlj1eY8pzkCiIrb7vZz1wYPyjhode22A of pve3 at the first SSH connection; to accept another one, run `provd cluster forget pve3`',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(8,'2027-01-04T11:05:13.420+00:00','cluster.renewal_started','info','token environment started the reboot of the cluster: pve3',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(9,'2027-01-04T11:05:14.153+00:00','restart.started','info','reboot started by token environment',1,'pve3',1,NULL,NULL,'');
+  INSERT INTO "baselines" VALUES(1,'{"certificate": "68:86:92:84:B0:D5:5D:4A:44:2E:F8:35:26:68:05:CA:6B:96:7A:CC:D4:DE:F5:0C:83:9E:DB:66:03:E8:42:0E", "host_keys": ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGh1EFM9cz8vV9H/rAfLzfDeJ4zCNQNDXGEcDAdcTAk4"], "guests": []}');
+  INSERT INTO "cluster_certificates" VALUES('43:D5:BA:CE:83:B6:91:33:FA:A6:8C:E8:2B:E4:7A:D8:4A:55:40:AE:91:EC:BD:69:B8:92:4B:30:B8:D2:DE:A5');
+  INSERT INTO "cluster_certificates" VALUES('68:86:92:84:B0:D5:5D:4A:44:2E:F8:35:26:68:05:CA:6B:96:7A:CC:D4:DE:F5:0C:83:9E:DB:66:03:E8:42:0E');
+  INSERT INTO "cluster_certificates" VALUES('D4:29:27:DA:73:B4:E5:3E:11:CB:02:88:C1:73:DF:D8:85:24:F9:BE:33:6C:65:1C:47:E8:D1:13:98:AB:25:75');
+  INSERT INTO "cluster_members" VALUES('pve3','127.77.1.3','68:86:92:84:B0:D5:5D:4A:44:2E:F8:35:26:68:05:CA:6B:96:7A:CC:D4:DE:F5:0C:83:9E:DB:66:03:E8:42:0E','["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGh1EFM9cz8vV9H/rAfLzfDeJ4zCNQNDXGEcDAdcTAk4"]','2027-01-04T11:05:10.962+00:00');
+  INSERT INTO "cluster_members" VALUES('pve2','127.77.0.2','D4:29:27:DA:73:B4:E5:3E:11:CB:02:88:C1:73:DF:D8:85:24:F9:BE:33:6C:65:1C:47:E8:D1:13:98:AB:25:75','["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIChZPU9/D5U/zg3rcZyx55WQrivIjlgMr9RBvJwQfBUU"]','2027-01-04T11:05:10.962+00:00');
+  INSERT INTO "cluster_members" VALUES('pve1','127.77.0.1','43:D5:BA:CE:83:B6:91:33:FA:A6:8C:E8:2B:E4:7A:D8:4A:55:40:AE:91:EC:BD:69:B8:92:4B:30:B8:D2:DE:A5','["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBCMRhTT6SbrfRXcAoqbcRijIU94fSR57G0MS1wdXPZg"]','2027-01-04T11:05:10.962+00:00');
+  INSERT INTO "departures" VALUES(1,'pve3',3,1,1,0,'asked','move');
+  INSERT INTO "duties" VALUES('update_news','','2027-01-04T11:05:10.785+00:00','2027-01-04T11:05:10.785+00:00','2027-01-04T11:05:10.785+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('verification','','2027-01-04T11:05:10.789+00:00','2027-01-04T11:05:10.798+00:00','2027-01-04T11:05:10.798+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('tasks','','2027-01-04T11:05:10.789+00:00',NULL,NULL,NULL,0,'');
+  INSERT INTO "duties" VALUES('images','','2027-01-04T11:05:10.788+00:00',NULL,NULL,NULL,0,'');
+  INSERT INTO "duties" VALUES('certificates','','2027-01-04T11:05:10.789+00:00','2027-01-04T11:05:10.798+00:00','2027-01-04T11:05:10.798+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('judge','','2027-01-04T11:05:10.789+00:00','2027-01-04T11:05:10.789+00:00','2027-01-04T11:05:10.789+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('threads','','2027-01-04T11:05:10.789+00:00',NULL,NULL,NULL,0,'');
+  INSERT INTO "duties" VALUES('saved_files','','2027-01-04T11:05:10.789+00:00','2027-01-04T11:05:10.798+00:00','2027-01-04T11:05:10.798+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('history','','2027-01-04T11:05:10.789+00:00','2027-01-04T11:05:10.798+00:00','2027-01-04T11:05:10.798+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('watch','','2027-01-04T11:05:10.789+00:00','2027-01-04T11:05:13.865+00:00','2027-01-04T11:05:13.865+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('survey','','2027-01-04T11:05:10.788+00:00','2027-01-04T11:05:13.963+00:00','2027-01-04T11:05:13.963+00:00',NULL,0,'');
+  INSERT INTO "hosts" VALUES(1,'pve3','02:00:00:00:01:03','nuc','{}','registered','2027-01-04T11:05:11.192+00:00','2027-01-04T11:05:11.192+00:00',NULL,NULL,'[]',NULL,NULL,'',NULL,NULL,NULL);
+  INSERT INTO "identities" VALUES(1,'{"uuid": "", "serials": ["BTAN000103"], "product": "", "links": [], "disks": []}',1,NULL,0);
+  INSERT INTO "images" VALUES(1,'proxmox-ve_9.2-1','pve','9.2-1','90d0b82d20417d4d22ff00341e03b52a10642dad1e4865d6116185f1da064931',67584,67584,'dd2a3152696db442b42f773b10f9cadba16cc94d25cce9b8fb1fe1621fc4d5ff','2027-01-04T11:05:10.836+00:00',1);
+  INSERT INTO "locks" VALUES('host/1',1,'2027-01-04T11:05:14.153+00:00');
+  INSERT INTO "member_machines" VALUES('pve3','lab','["127.77.1.3"]','{"uuid": "", "serials": [], "product": "", "links": [], "disks": []}',NULL,0);
+  INSERT INTO "member_machines" VALUES('pve2','lab','["127.77.0.2"]','{"uuid": "", "serials": [], "product": "", "links": [{"name": "eno1", "mac": "02:00:00:00:ee:02", "is_volatile": false}], "disks": []}','2027-01-04T11:05:11.169+00:00',0);
+  INSERT INTO "member_machines" VALUES('pve1','lab','["127.77.0.1"]','{"uuid": "", "serials": [], "product": "", "links": [{"name": "eno1", "mac": "02:00:00:00:ee:01", "is_volatile": false}], "disks": []}','2027-01-04T11:05:11.191+00:00',0);
+  INSERT INTO "network_boots" VALUES('02:00:00:00:01:03');
+  INSERT INTO "node_history" VALUES('pve1','2027-01-04T11:05:13.865+00:00','2027-01-04T11:05:13.865+00:00','online');
+  INSERT INTO "node_history" VALUES('pve2','2027-01-04T11:05:13.865+00:00','2027-01-04T11:05:13.865+00:00','online');
+  INSERT INTO "node_history" VALUES('pve3','2027-01-04T11:05:13.865+00:00','2027-01-04T11:05:13.865+00:00','online');
+  INSERT INTO "node_readings" VALUES('pve1','{"contact": "online", "refusal": "", "away_since": null, "silent_since": null, "expected": false, "is_locked_out": false, "announced": null, "quorate": true, "ha_maintenance": false, "degraded": [], "pools_at": null, "pools_error": "", "has_pools": false, "boot_gap": null, "qdevice": null, "release": "", "guests": []}');
+  INSERT INTO "node_readings" VALUES('pve2','{"contact": "online", "refusal": "", "away_since": null, "silent_since": null, "expected": false, "is_locked_out": false, "announced": null, "quorate": true, "ha_maintenance": false, "degraded": [], "pools_at": null, "pools_error": "", "has_pools": false, "boot_gap": null, "qdevice": null, "release": "", "guests": []}');
+  INSERT INTO "node_readings" VALUES('pve3','{"contact": "online", "refusal": "", "away_since": null, "silent_since": null, "expected": false, "is_locked_out": false, "announced": null, "quorate": true, "ha_maintenance": false, "degraded": [], "pools_at": null, "pools_error": "", "has_pools": false, "boot_gap": null, "qdevice": null, "release": "", "guests": []}');
+  INSERT INTO "operations" VALUES(1,1,'pve3','restart','token environment','2027-01-04T11:05:14.153+00:00',NULL,'',NULL,NULL,NULL,NULL,NULL,NULL,0,NULL,NULL,'[]','[]','',0,NULL,0);
+  INSERT INTO "own_access" VALUES(1,NULL,NULL);
+  INSERT INTO "pending_updates" VALUES(1,'2027-01-04T11:05:13.929+00:00','{"packages": [], "digest": "4294967295-0", "held_back": 0, "download": 0, "growth": 0, "space": [{"path": "/usr", "filesystem": "aa3fa813c18ddbfa", "free": 72083410944}, {"path": "/boot", "filesystem": "aa3fa813c18ddbfa", "free": 72083402752}], "boot_partitions": [], "kernel_bytes": 40, "codename": "", "other_releases": [], "repository_errors": [], "apt_errors": [], "is_unfinished": false, "has_half_purged_kernel": false, "has_pve_repository": true, "kernel": "6.17.2-1-pve", "next_kernel": "6.17.2-1-pve", "kernel_pinned": false, "can_unpin": false, "kernels": [{"release": "6.17.2-1-pve", "packages": ["proxmox-kernel-6.17.2-1-pve-signed"], "is_wanted": false, "drivers": []}], "previous_kernel": "", "restart_requested": false, "ceph": false}',NULL,'6.17.2-1-pve','');
+  INSERT INTO "recovery" VALUES(1,'774216742F3557DD',NULL,NULL,0,'',NULL,NULL,'','','[]','[]',NULL,NULL,'[]',NULL,'{}');
+  INSERT INTO "renewal_hosts" VALUES(1,0,1,0,NULL,NULL,'{"certificate": "68:86:92:84:B0:D5:5D:4A:44:2E:F8:35:26:68:05:CA:6B:96:7A:CC:D4:DE:F5:0C:83:9E:DB:66:03:E8:42:0E", "host_keys": ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGh1EFM9cz8vV9H/rAfLzfDeJ4zCNQNDXGEcDAdcTAk4"], "guests": []}');
+  INSERT INTO "renewals" VALUES(1,'token environment','2027-01-04T11:05:13.420+00:00',NULL,0,'','','restart','essentials','',1,0,NULL,'[]','[]',NULL,0,NULL,'{"pve3": ""}',0);
+  INSERT INTO "safeguards" VALUES(1,0,0,0,'','',NULL,NULL,0,NULL,NULL);
+  INSERT INTO "sign_in_links" VALUES(X'16C9D2C91202549FDC4F412C3488CCDDEFC9B68BCF6665A46A62CFBA98D857BF','2027-01-04T11:05:10.792+00:00','2027-01-05T11:05:10.792+00:00',NULL,'','admin');
+  INSERT INTO "steps" VALUES(1,14,'arm_ha','Arm HA again','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,11,'check_kernel','Check its kernel','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,2,'decide_restart','Check that it can reboot','check',1,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,8,'disarm_ha','Disarm HA for the time without quorum','turn',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,17,'end_maintenance','End HA maintenance','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,15,'end_noout','Clear noout in Ceph','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,7,'hold_ceph','Set noout in Ceph','turn',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,3,'leave_ha','Take the guests that cannot migrate from HA','check',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,5,'move_guests','Migrate its running guests away','check',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,1,'note_state','Note its versions and guests','check',1,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,22,'record_result','Record what has changed','return',1,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,21,'remove_kernels','Remove old kernels','return',1,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,9,'restart_member','Reboot it when the cluster can do without it','restart',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,16,'resume_replication','Complete the replication','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,19,'return_guests','Migrate its guests back','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,18,'return_to_ha','Give its guests back to HA','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,13,'start_again','Start the guests that were shut down','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,4,'start_maintenance','Start HA maintenance','check',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,6,'suspend_replication','Suspend replication','turn',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,12,'verify_member','Verify it as a node','return',1,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,10,'wait_for_boot','Wait until it has started','restart',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,20,'wait_for_ceph','Wait until Ceph is healthy','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,0,'wait_for_turn','Wait for other nodes','check',1,'2027-01-04T11:05:14.153+00:00',NULL,NULL,'',9,0);
+  INSERT INTO "tokens" VALUES(1,'environment',X'75B2DA8569B0F0A2F4D0311FFC54FD54FEF52ADFB10C3D448217998A0124078C','2027-01-04T11:05:10.758+00:00','2027-01-04T11:05:10.798+00:00',NULL,'admin',NULL);
+  INSERT INTO "updates" VALUES(1,1,0,NULL,0,NULL,'','',0,0,0);
+  DELETE FROM "sqlite_sequence";
+  INSERT INTO "sqlite_sequence" VALUES('operations',1);
+  INSERT INTO "sqlite_sequence" VALUES('sessions',0);
+  INSERT INTO "sqlite_sequence" VALUES('snapshots',0);
+  INSERT INTO "sqlite_sequence" VALUES('tokens',1);
+  INSERT INTO "sqlite_sequence" VALUES('activity',9);
+  INSERT INTO "sqlite_sequence" VALUES('images',1);
+  INSERT INTO "sqlite_sequence" VALUES('hosts',1);
