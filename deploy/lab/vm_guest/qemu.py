@@ -47,10 +47,10 @@ def qemu_arguments(*, uuid: str, serial: str, root: Path, cluster: Path, virtiof
         "-device",
         "virtio-rng-pci,addr=1c",
         "-smbios",
-        f"type=1,manufacturer=provd,product=Lab machine,serial={_quoted(serial)},uuid={uuid}",
+        f"type=1,manufacturer=provd,product=Lab machine,serial={quoted(serial)},uuid={uuid}",
         # The shares have their own PCI slots, so that NICs and disks keep theirs.
         "-fsdev",
-        f"local,id=hostroot,path={_quoted(str(root))},security_model=none,multidevs=remap,readonly=on",
+        f"local,id=hostroot,path={quoted(str(root))},security_model=none,multidevs=remap,readonly=on",
         "-device",
         "virtio-9p-pci,fsdev=hostroot,mount_tag=hostroot,addr=1d",
         "-chardev",
@@ -59,10 +59,10 @@ def qemu_arguments(*, uuid: str, serial: str, root: Path, cluster: Path, virtiof
         "vhost-user-fs-pci,chardev=cluster,tag=cluster,addr=1e",
     ]
     for name, value in settings.items():
-        arguments += ["-fw_cfg", f"name=opt/provd/{name},string={_quoted(value)}"]
+        arguments += ["-fw_cfg", f"name=opt/provd/{name},string={quoted(value)}"]
     return arguments
 
 
-def _quoted(value: str) -> str:
+def quoted(value: str) -> str:
     """Commas are escaped by doubling."""
     return value.replace(",", ",,")

@@ -1,5 +1,5 @@
 """Virtual machines with real firmware on a separate LAN, together with provd.
 
-`lan` creates the network, `machine` the machines, `vm_lab` combines both with provd. deploy/lab/vm_guest has
-the software inside the machines.
+`lan` creates the network, `daemon` runs provd, and `qemu_machine` a machine. `vm_lab` combines them with a
+simulated cluster and the software of deploy/lab/vm_guest. `iso` combines them with a Proxmox ISO instead.
 """

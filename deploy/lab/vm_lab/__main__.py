@@ -70,9 +70,7 @@ async def one_rebuild(vm_lab: VmLab, firmware: Firmware) -> int:
     say("importing a replacement for the Proxmox ISO")
     await vm_lab.import_stand_in()
     await vm_lab.start_provd()
-    link = (await vm_lab.provd("sign-in")).split()[0]
-    path = link.partition("://")[2].partition("/")[2]
-    say(f"dashboard, with a one-time sign-in link: {vm_lab.gate_url}/{path}")
+    say(f"dashboard, with a one-time sign-in link: {await vm_lab.sign_in_link()}")
     machine = vm_lab.add_machine(firmware)
     host = await vm_lab.register(machine)
     operation = await vm_lab.rebuild(host)

@@ -15,8 +15,9 @@ import trio
 from attrs import frozen
 
 from deploy.lab.vm_guest.packages import default_cache, newer_ipxe
+from deploy.lab.vm_lab.daemon import Json
 from deploy.lab.vm_lab.machine import Firmware
-from deploy.lab.vm_lab.vm_lab import Json, open_vm_lab
+from deploy.lab.vm_lab.vm_lab import open_vm_lab
 from provd.domain.activity import Event
 from provd.domain.lifecycle import Boots
 

@@ -99,6 +99,29 @@ def open_lan() -> Iterator[Lan]:
                 ip("netns", "delete", namespace)
 
 
+def dnsmasq(directory: Path) -> list[str]:
+    """The LAN's router: DHCP and IPv6 prefixes without boot options."""
+    return [
+        "dnsmasq",
+        "--keep-in-foreground",
+        "--conf-file=/dev/null",
+        "--port=0",
+        "--interface=br0",
+        "--bind-interfaces",
+        f"--dhcp-range={LEASES[0]},{LEASES[1]},255.255.255.0,1h",
+        "--enable-ra",
+        f"--dhcp-range={ROUTER6},ra-only,64",
+        "--dhcp-authoritative",
+        # Otherwise its first offer to each client waits three seconds for a ping.
+        "--no-ping",
+        "--user=root",
+        f"--dhcp-leasefile={directory / 'leases'}",
+        f"--pid-file={directory / 'dnsmasq.pid'}",
+        "--log-facility=-",
+        "--log-dhcp",
+    ]
+
+
 def remove_orphans() -> None:
     """Namespaces whose process has ended."""
     for path in Path("/run/netns").glob("provd-*-*"):
@@ -109,4 +132,5 @@ def remove_orphans() -> None:
 
 
 def ip(*words: str) -> None:
-    subprocess.run(["ip", *words], check=True, capture_output=True, text=True)
+    # In its own session, a second Ctrl-C cannot interrupt the removal of a namespace.
+    subprocess.run(["ip", *words], check=True, capture_output=True, text=True, start_new_session=True)

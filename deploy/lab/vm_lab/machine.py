@@ -1,7 +1,5 @@
-"""A virtual machine: QEMU with real firmware, a disk, and one NIC on the LAN."""
+"""A virtual machine for the lab's own ISO, which shares this computer's files and the simulated cluster."""
 
-import re
-import shutil
 import signal
 import socket
 from collections.abc import Sequence
@@ -16,12 +14,9 @@ from deploy.lab.vm_guest.qemu import qemu_arguments
 from deploy.lab.vm_guest.shared_files import share_files
 from deploy.lab.vm_lab import processes
 from deploy.lab.vm_lab.cluster_share import start_virtiofsd
-from deploy.lab.vm_lab.lan import Lan
+from deploy.lab.vm_lab.qemu_machine import QemuMachine
 
 DISK_MIB = 1024
-# Copies of the firmware in the directory of a machine.
-CODE = "firmware.fd"
-VARIABLES = "firmware-variables.fd"
 
 
 class Firmware(StrEnum):
@@ -69,14 +64,8 @@ ARM64_MACHINE = [
 
 
 @define(eq=False, kw_only=True)
-class VirtualMachine:
-    name: str
-    mac: str
-    uuid: str
+class VirtualMachine(QemuMachine):
     firmware: Firmware
-    directory: Path
-    lan: Lan
-    tap: str
     cluster_dir: Path
     """The cluster that the installed system joins."""
     more_disks: Sequence[tuple[Path, str]] = ()
@@ -85,24 +74,7 @@ class VirtualMachine:
     """QEMU puts the network first at each start. Without this, UEFI uses the order that it has stored."""
     has_pxe: bool = True
     """Without PXE, any OVMF uses HTTP boot."""
-    process: trio.Process | None = field(default=None)
     virtiofsd: trio.Process | None = field(default=None)
-
-    @property
-    def console(self) -> str:
-        """The serial console since the first start, without control characters."""
-        log = self.directory / "console.log"
-        text = log.read_text(errors="replace") if log.exists() else ""
-        return re.sub(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]", "", text)
-
-    async def printed(self, text: str) -> None:
-        """Wait until `text` is on the console."""
-        while text not in self.console:  # noqa: ASYNC110 - a file that QEMU writes
-            await trio.sleep(0.1)
-
-    @property
-    def on(self) -> bool:
-        return self.process is not None and self.process.poll() is None
 
     @property
     def has_crashed(self) -> bool:
@@ -110,11 +82,6 @@ class VirtualMachine:
         if self.virtiofsd is not None and self.virtiofsd.poll() not in (None, 0):
             return True
         return self.process is not None and self.process.poll() not in (None, 0, -signal.SIGKILL)
-
-    @property
-    def log(self) -> Path:
-        """The output of QEMU itself, and of virtiofsd."""
-        return self.directory / "qemu.log"
 
     async def power_on(self) -> None:
         assert not self.on, f"{self.name} is on"
@@ -130,12 +97,10 @@ class VirtualMachine:
 
     async def power_off(self) -> None:
         """Cut the power without a warning."""
-        started = [process for process in (self.process, self.virtiofsd) if process is not None]
+        virtiofsd = self.virtiofsd
         self.virtiofsd = None  # It fails if QEMU ends during a request, which is no crash.
-        for process in started:
-            process.kill()
-            with trio.CancelScope(shield=True):  # killed, so this is fast
-                await process.wait()
+        await super().power_off()
+        await processes.kill(virtiofsd)
 
     def _make_parts(self) -> None:
         disk = self.directory / "disk.img"
@@ -143,9 +108,7 @@ class VirtualMachine:
             with disk.open("wb") as file:
                 file.truncate(DISK_MIB << 20)
         if self.firmware is not Firmware.BIOS:
-            for source, name in zip(firmware_files(self.firmware), (CODE, VARIABLES), strict=True):
-                if not (self.directory / name).exists():
-                    shutil.copy(source, self.directory / name)
+            self.copy_firmware(*firmware_files(self.firmware))
 
     def _command(self, root: Path, virtiofsd_fd: int) -> list[str]:
         first, second = (",bootindex=0", ",bootindex=1") if self.force_boot_order else ("", "")
@@ -159,18 +122,7 @@ class VirtualMachine:
             inside = ARM64_MACHINE
         return [
             program,
-            "-name",
-            self.name,
-            "-display",
-            "none",
-            "-monitor",
-            "none",
-            "-chardev",
-            f"file,id=console,path={self.directory / 'console.log'},append=on",
-            "-serial",
-            "chardev:console",
-            "-netdev",
-            f"tap,id=lan,ifname={self.tap},script=no,downscript=no",
+            *self.common_arguments(),
             # Without a ROM, OVMF uses its own network stack. The ROM has iPXE.
             "-device",
             nic if self.firmware is Firmware.BIOS else f"{nic},romfile=",
@@ -193,14 +145,7 @@ class VirtualMachine:
     def _firmware_arguments(self) -> list[str]:
         if self.firmware is Firmware.BIOS:
             return []
-        arguments = [
-            "-drive",
-            f"if=pflash,format=raw,readonly=on,file={self.directory / CODE}",
-            "-drive",
-            f"if=pflash,format=raw,file={self.directory / VARIABLES}",
-            "-fw_cfg",
-            "name=opt/org.tianocore/IPv6PXESupport,string=n",
-        ]
+        arguments = self.uefi_arguments()
         if self.firmware is Firmware.SECURE_BOOT:
             # It keeps its keys where only System Management Mode can write.
             arguments += ["-machine", "smm=on", "-global", "driver=cfi.pflash01,property=secure,value=on"]

@@ -8,9 +8,27 @@ dashboard, and nothing else on the LAN is reachable.
 
 import socket
 import sys
-from contextlib import suppress
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager, suppress
+from pathlib import Path
 
 import trio
+
+from deploy.lab.vm_lab import processes
+
+
+@asynccontextmanager
+async def forwarded(
+    launcher: Sequence[str], port: int, target: tuple[str, int], log: Path
+) -> AsyncIterator[int]:
+    """Forward `port` of 127.0.0.1 to `target`, like an SSH tunnel. Yields the port, a free one for 0.
+
+    `launcher` starts a command in the namespace from which `target` is reached.
+    """
+    with socket.create_server(("127.0.0.1", port)) as outside:
+        command = [sys.executable, "-m", __name__, str(outside.fileno()), target[0], str(target[1])]
+        async with processes.started([*launcher, *command], log, pass_fds=(outside.fileno(),)):
+            yield outside.getsockname()[1]
 
 
 async def serve(listener: trio.SocketListener, address: str, port: int) -> None:

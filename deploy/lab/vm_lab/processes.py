@@ -1,6 +1,7 @@
 """Processes of a lab: each has its own log. They are stopped by id, in reverse order."""
 
 import os
+import subprocess
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -56,5 +57,28 @@ async def end(process: trio.Process) -> None:
     with trio.move_on_after(GRACE_SECONDS):
         await process.wait()
         return
-    process.kill()
-    await process.wait()
+    await kill(process)
+
+
+async def kill(process: trio.Process | None) -> None:
+    """Kill the process, if there is one, and wait for its end, also in a cancelled task."""
+    if process is not None:
+        process.kill()
+        with trio.CancelScope(shield=True):  # killed, so this is fast
+            await process.wait()
+
+
+async def run(
+    command: Sequence[str], *, environ: Mapping[str, str] | None = None
+) -> subprocess.CompletedProcess[str]:
+    """Run `command` to its end, and return its exit status and output."""
+    done = await trio.run_process(
+        command,
+        capture_stdout=True,
+        capture_stderr=True,
+        check=False,
+        env={**os.environ, **(environ or {})},
+        start_new_session=True,
+    )
+    stdout, stderr = (output.decode(errors="replace") for output in (done.stdout, done.stderr))
+    return subprocess.CompletedProcess(command, done.returncode, stdout, stderr)

@@ -1,20 +1,16 @@
 """The lab: a LAN with a DHCP server, provd, machines with real firmware, and a cluster with one node or none.
 
-The DHCP server is dnsmasq without boot options, like a home router. provd runs as a separate process with a
-configuration file, and is used only through its command line and REST API.
+The cluster is simulated, and the machines boot a small replacement for the Proxmox ISO.
 """
 
-import signal
-import socket
 import sys
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import TypeVar
 from uuid import uuid4
 
-import httpx
 import trio
 import yaml
 from attrs import define, field
@@ -27,12 +23,12 @@ from deploy.lab.vm_guest.kernel_arguments import KERNEL_ARGUMENTS
 from deploy.lab.vm_guest.packages import NEWER_DEBIAN, default_cache
 from deploy.lab.vm_lab import processes
 from deploy.lab.vm_lab.cluster_share import fetch_virtiofsd
-from deploy.lab.vm_lab.lan import INTERFACE, LEASES, NODE, ROUTER6, SERVER, SUBNET, Lan, open_lan
+from deploy.lab.vm_lab.daemon import HTTP_PORT, Json, Provd, api_client, provisioning
+from deploy.lab.vm_lab.lan import NODE, Lan, dnsmasq, open_lan
 from deploy.lab.vm_lab.machine import Firmware, VirtualMachine
+from deploy.lab.vm_lab.port_forward import forwarded
 from provd.domain.activity import Event
 
-HTTP_PORT = 8080
-IMAGE_PORT = 8081
 API_PORT = 8006
 
 NIC = "enp0s1"
@@ -47,70 +43,14 @@ SERVER_TYPE = {
     "installer_arguments": KERNEL_ARGUMENTS,
 }
 
-Json = dict[str, Any]
 T = TypeVar("T")
 
 
 @define(eq=False, kw_only=True)
-class VmLab:
-    directory: Path
+class VmLab(Provd):
     lan: Lan
     cluster: Cluster
-    client: httpx.AsyncClient
-    """A client for provd through the forwarded port, with `token`."""
-    gate_url: str
-    token: str
     machines: list[VirtualMachine] = field(factory=list)
-    daemon: trio.Process | None = None
-
-    @property
-    def configuration(self) -> Path:
-        return self.directory / "provisioning.yaml"
-
-    @property
-    def log(self) -> Path:
-        return self.directory / "provd.log"
-
-    # --- provd ---
-
-    async def start_provd(self) -> None:
-        """Start it and wait until it responds. Raises RuntimeError with its log if it ends."""
-        command = [sys.executable, "-m", "provd", "serve", "--config", str(self.configuration)]
-        self.daemon = await processes.start(
-            self.lan.inside(self.lan.server, command), self.log, environ={"PROVD_API_TOKEN": self.token}
-        )
-        while not await self._answers():
-            if self.daemon.poll() is not None:
-                raise RuntimeError(
-                    f"provd ended with {self.daemon.returncode}: {self.log.read_text()[-2000:]}"
-                )
-            await trio.sleep(0.2)
-
-    async def _answers(self) -> bool:
-        with suppress(httpx.HTTPError):
-            await self.client.get("/healthz")
-            return True
-        return False
-
-    async def kill_provd(self) -> None:
-        assert self.daemon is not None
-        self.daemon.kill()
-        await self.daemon.wait()
-
-    async def stop_provd(self) -> None:
-        if self.daemon is not None and self.daemon.poll() is None:
-            self.daemon.send_signal(signal.SIGTERM)
-            await processes.end(self.daemon)
-
-    async def provd(self, *words: str) -> str:
-        """Run a provd command in provd's namespace. Returns its output."""
-        command = [sys.executable, "-m", "provd", *words, "--config", str(self.configuration)]
-        done = await trio.run_process(
-            self.lan.inside(self.lan.server, command), capture_stdout=True, capture_stderr=True, check=False
-        )
-        if done.returncode != 0:
-            raise RuntimeError(f"provd {words[0]}: {done.stderr.decode(errors='replace').strip()}")
-        return done.stdout.decode()
 
     async def import_stand_in(self, signed_from: str = NEWER_DEBIAN) -> None:
         """Build a small replacement for the Proxmox ISO and import it. Only once per directory."""
@@ -118,13 +58,6 @@ class VmLab:
         if not iso.exists():
             await trio.to_thread.run_sync(build_iso, iso, default_cache(), signed_from)
             await self.provd("image", "import", str(iso))
-
-    async def call(self, method: str, path: str, body: object = None) -> Json:
-        response = await self.client.request(method, path, json=body)
-        if response.status_code >= 400:
-            raise RuntimeError(f"{method} {path}: {response.status_code} {response.text}")
-        answer: Json = response.json() if response.content else {}
-        return answer
 
     # --- machines ---
 
@@ -207,22 +140,16 @@ async def open_vm_lab(
             await stack.enter_async_context(
                 processes.started(lan.inside(lan.lan, node), directory / "cluster.log")
             )
-        await stack.enter_async_context(_gate(lan, directory, port))
-        client = await stack.enter_async_context(
-            httpx.AsyncClient(
-                base_url=f"http://127.0.0.1:{port}",
-                headers={"Authorization": f"Bearer {token}"},
-                trust_env=False,
-                timeout=30,
-            )
+        await stack.enter_async_context(
+            forwarded(lan.inside(lan.server, []), port, ("127.0.0.1", HTTP_PORT), directory / "gate.log")
         )
         vm_lab = VmLab(
             directory=directory,
+            launcher=lan.inside(lan.server, []),
+            client=await stack.enter_async_context(api_client(port, token, seconds=30)),
+            token=token,
             lan=lan,
             cluster=cluster,
-            client=client,
-            gate_url=f"http://127.0.0.1:{port}",
-            token=token,
         )
         try:
             yield vm_lab
@@ -231,47 +158,6 @@ async def open_vm_lab(
                 for machine in vm_lab.machines:
                     await machine.power_off()
                 await vm_lab.stop_provd()
-
-
-@asynccontextmanager
-async def _gate(lan: Lan, directory: Path, port: int) -> AsyncIterator[None]:
-    """Like an SSH tunnel: provd sees requests of its own machine, which may use HTTP."""
-    with socket.create_server(("127.0.0.1", port)) as outside:
-        gate = [
-            sys.executable,
-            "-m",
-            "deploy.lab.vm_lab.port_forward",
-            str(outside.fileno()),
-            "127.0.0.1",
-            str(HTTP_PORT),
-        ]
-        async with processes.started(
-            lan.inside(lan.server, gate), directory / "gate.log", pass_fds=(outside.fileno(),)
-        ):
-            yield
-
-
-def dnsmasq(directory: Path) -> list[str]:
-    """The LAN's router: DHCP and IPv6 prefixes without boot options."""
-    return [
-        "dnsmasq",
-        "--keep-in-foreground",
-        "--conf-file=/dev/null",
-        "--port=0",
-        "--interface=br0",
-        "--bind-interfaces",
-        f"--dhcp-range={LEASES[0]},{LEASES[1]},255.255.255.0,1h",
-        "--enable-ra",
-        f"--dhcp-range={ROUTER6},ra-only,64",
-        "--dhcp-authoritative",
-        # Otherwise its first offer to each client waits three seconds for a ping.
-        "--no-ping",
-        "--user=root",
-        f"--dhcp-leasefile={directory / 'leases'}",
-        f"--pid-file={directory / 'dnsmasq.pid'}",
-        "--log-facility=-",
-        "--log-dhcp",
-    ]
 
 
 def _prepare(directory: Path, configure: Callable[[Json], None], *, clustered: bool) -> Cluster:
@@ -285,6 +171,8 @@ def _prepare(directory: Path, configure: Callable[[Json], None], *, clustered: b
         cluster = Cluster.create_empty(directory / "cluster", api_port=API_PORT)
     (directory / "state").mkdir(mode=0o700, exist_ok=True)
     document = provisioning(directory)
+    document["proxmox"] = {"api_port": API_PORT}
+    document["credentials"] = {"root_password_hash": ROOT_PASSWORD_HASH}
     if clustered:
         password = directory / "cluster-password"
         _write_private(password, CLUSTER_PASSWORD + "\n")
@@ -301,21 +189,6 @@ def write_server_types(directory: Path, **more: object) -> None:
     draft = directory / "server-types.new"
     draft.write_text(yaml.safe_dump({"server_types": {"vm": {**SERVER_TYPE, **more}}}))
     draft.replace(directory / "server-types.yaml")
-
-
-def provisioning(directory: Path) -> Json:
-    """Return provd's configuration for the VM lab, without a cluster."""
-    return {
-        "server": {
-            "public_url": f"http://{SERVER}:{HTTP_PORT}",
-            "listen": f"0.0.0.0:{HTTP_PORT}",
-            "image_listen": f"0.0.0.0:{IMAGE_PORT}",
-        },
-        "pxe": {"enabled": True, "interface": INTERFACE, "subnet": SUBNET},
-        "proxmox": {"api_port": API_PORT},
-        "credentials": {"root_password_hash": ROOT_PASSWORD_HASH},
-        "paths": {"state_dir": str(directory / "state")},
-    }
 
 
 def _write_private(path: Path, text: str) -> None:

@@ -1,7 +1,8 @@
 """Checks a virtual machine after its rebuild."""
 
 from components.firmware.vm_labs import messages
-from deploy.lab.vm_lab.vm_lab import Json, VmLab
+from deploy.lab.vm_lab.daemon import Json
+from deploy.lab.vm_lab.vm_lab import VmLab
 
 
 async def assert_rebuilt(vm_lab: VmLab, host: Json, operation: Json) -> list[str]:
