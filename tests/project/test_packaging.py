@@ -69,7 +69,7 @@ def test_a_tagged_commit_becomes_a_release_that_depends_on_the_programs(tmp_path
     assert done.returncode == 0, done.stderr
     fields = yaml.safe_load(done.stdout)
     assert fields["Version"] == "1.2.3"
-    assert PACKAGES.keys() <= set(fields["Depends"].split(", "))
+    assert PACKAGES.keys() - set(fields["Depends"].split(", ")) == {"util-linux"}  # It is essential.
 
 
 @pytest.mark.parametrize("architecture", ["amd64", "arm64"])
@@ -166,6 +166,19 @@ def test_a_failure_says_how_to_remove_the_container(tmp_path):
     done = create_container(tmp_path, "amd64", "amd64")
     assert done.returncode == 100
     assert done.stderr.count("pct destroy 100") == 1
+
+
+def test_a_node_whose_host_name_has_a_domain_gets_a_container(tmp_path):
+    pvesh = """case $2 in
+        /nodes/pve1/storage) echo '[{"storage": "tank", "shared": 1, "avail": 1, "active": 1}]' ;;
+        /nodes/*) echo "node: invalid format - value does not look like a valid node name" >&2; exit 255 ;;
+    esac"""
+    done, _ = create_in_cluster(
+        tmp_path, pvecm(1, 1, 1, quorum=2), hostname="echo pve1.example.org", pvesh=pvesh
+    )
+    assert done.returncode == 0, done.stderr
+    assert "creating container 100 on tank" in done.stderr
+    assert "when pve1 fails" in done.stderr
 
 
 ADD = "ha-manager add ct:100 --state started --comment provd"

@@ -35,7 +35,8 @@ def build_package(directory: Path) -> Path:
         PYTHONS="3.11 3.13",
         UV_NO_INDEX="1",
         UV_FIND_LINKS=",".join(str(libraries(release)) for release in ("bookworm", "trixie")),
-        DPKG_DEB_COMPRESSOR_TYPE="none",
+        DPKG_DEB_COMPRESSOR_TYPE="gzip",  # xz is slow, and lintian refuses a package without compression.
+        DPKG_DEB_COMPRESSOR_LEVEL="1",
     )
     return Path(built.strip())
 

@@ -3,18 +3,29 @@
 import json
 import re
 import shutil
+import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 
-from components.service.container import CHECKOUT_INSIDE, LINK, PYTHON, Container, container, needs_containers
-from components.service.package import PACKAGE_INSIDE, build_package, proxmox_container
+from components.service.container import (
+    CHECKOUT,
+    CHECKOUT_INSIDE,
+    LINK,
+    PYTHON,
+    Container,
+    container,
+    needs_containers,
+)
+from components.service.package import PACKAGE_INSIDE, proxmox_container
 from package.baremetal.images.iso_maker import make_iso
 from provd.admin.doctor.clock import STA_UNSYNC
 from provd.admin.doctor.clock import status as kernel_clock
+from support.tiers import needs
 from support.timeouts import TIMEOUT
 
 pytestmark = needs_containers
@@ -73,16 +84,15 @@ def test_checkout(release: str, tmp_path: Path, compiled: Path) -> None:
         assert machine.traces() == before
 
 
-def test_package(tmp_path: Path, compiled: Path) -> None:
+def test_package(tmp_path: Path, compiled: Path, debian_package: Path) -> None:
     """The same with the package, which a Proxmox VE node without internet access installs in a container."""
-    package = build_package(tmp_path)
     with container("trixie", compiled) as machine:
         machine.power_on()
         # Only the installation from a checkout needs these.
         machine.run("dpkg", "--purge", "python3-venv", f"python{PYTHON['trixie']}-venv")
         before = machine.traces()
         machine.connect()
-        assert LINK in proxmox_container(machine, tmp_path, "--id", "100", str(package))
+        assert LINK in proxmox_container(machine, tmp_path, "--id", "100", str(debian_package))
         starts_without_answering_dhcp(machine)
         configure(machine)
         assert "Image" in problems(machine)
@@ -99,8 +109,19 @@ def test_package(tmp_path: Path, compiled: Path) -> None:
 
         # A group that has other members outlives the purge. The next installation uses it.
         machine.run("sh", "-c", "groupadd --system provd && usermod --append --groups provd nobody")
-        shutil.copy(package, machine.root / "srv/provd.deb")
+        shutil.copy(debian_package, machine.root / "srv/provd.deb")
         assert LINK in machine.run("dpkg", "--install", "/srv/provd.deb")
+
+
+@needs("lintian")
+def test_package_passes_the_lintian_command_of_the_workflow(tmp_path: Path, debian_package: Path) -> None:
+    steps = yaml.safe_load((CHECKOUT / ".github/workflows/provd.yaml").read_text())["jobs"]["package"][
+        "steps"
+    ]
+    [command] = (step["run"] for step in steps if step.get("run", "").startswith("lintian "))
+    (tmp_path / "dist").symlink_to(debian_package.parent)
+    done = subprocess.run(["sh", "-c", command], cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
 
 
 def starts_without_answering_dhcp(machine: Container) -> None:
