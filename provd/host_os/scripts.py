@@ -144,7 +144,7 @@ update-initramfs -u -k all >&2 && restart_wanted && echo "$1"
 
 # The cluster may know the storage from other nodes, or from the time before the rebuild.
 STORAGE = """\
-id="$1" type="$2" source="$3" host="$(hostname)" config="$r/etc/pve/storage.cfg"
+id="$1" type="$2" source="$3" host="$(hostname | cut -d . -f 1)" config="$r/etc/pve/storage.cfg"
 shift 3
 case "$type" in
     zfspool) zfs list "$source" >/dev/null || exit; set -- --pool "$source" "$@" ;;

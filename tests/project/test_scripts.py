@@ -1,4 +1,4 @@
-"""shellcheck reads each script that names its shell for it."""
+"""Checks of all scripts for nodes."""
 
 import shutil
 import subprocess
@@ -16,3 +16,11 @@ def test_shellcheck_accepts_the_scripts_for_nodes():
     done = subprocess.run(["shellcheck", *scripts], capture_output=True, text=True, check=False)
     assert done.returncode == 0
     assert done.stdout == ""
+
+
+def test_scripts_name_a_node_without_its_domain():
+    """Proxmox VE and Ceph cut the host name at its first dot."""
+    files = [*ROOT.glob("provd/**/*.sh"), *ROOT.glob("provd/**/*.py"), ROOT / "deploy/proxmox-container"]
+    whole_name = {file.name for file in files if "$(hostname)" in file.read_text()}
+    # ZFS records the whole name, and the test installation only prints it.
+    assert whole_name == {"import-pools.sh", "machine.sh"}

@@ -44,7 +44,7 @@ with_others() {
 }
 [ -e "$r/etc/pve/corosync.conf" ] || [ -e "$r/etc/pve/pve-root-ca.pem" ] || fail "/etc/pve cannot be read"
 [ -e "$r/etc/pve/ceph.conf" ] || exit 0
-find_osds "$(hostname)"
+find_osds "$(hostname | cut -d . -f 1)"
 osds="$(printf '%s\\n' $osds $(own osd) | sort -nu)"
 [ -z "$osds" ] || ask osd ok-to-stop $(printf '%s\\n' $osds $(with_others osd) | sort -nu) >/dev/null || exit
 [ -z "$(own mds)" ] || ask mds ok-to-stop $(with_others mds) >&2 || exit
@@ -72,7 +72,7 @@ find_osds "$1"
 """
 
 _SET_NOOUT = """\
-[ $# -eq 0 ] || ask osd set-group noout "$(hostname)" >&2 || exit
+[ $# -eq 0 ] || ask osd set-group noout "$(hostname | cut -d . -f 1)" >&2 || exit
 """
 
 _LEAVE = f"""\
@@ -86,7 +86,7 @@ _CREATE_DAEMONS = """\
 for kind; do
     case "$kind" in
         mds.*) [ -d "$r/var/lib/ceph/mds/ceph-${kind#*.}" ] || pveceph mds create --name "${kind#*.}" ;;
-        mds) [ -d "$r/var/lib/ceph/mds/ceph-$(hostname)" ] || pveceph mds create ;;
+        mds) [ -d "$r/var/lib/ceph/mds/ceph-$(hostname | cut -d . -f 1)" ] || pveceph mds create ;;
         *) ls -d "$r/var/lib/ceph/$kind"/ceph-* >/dev/null 2>&1 || pveceph "$kind" create ;;
     esac >&2 || exit
 done
@@ -95,7 +95,7 @@ done
 # On the new system, as a node of the cluster. `pveceph install` only rewrites ceph.sources, so apt could
 # prefer the release of Ceph that provd has copied from there.
 _RETURN = f"""\
-release="$1" repository="$2" host="$(hostname)"
+release="$1" repository="$2" host="$(hostname | cut -d . -f 1)"
 shift 2
 [ -e "$r/etc/pve/ceph.conf" ] || fail "the cluster has no Ceph"
 free="$r/etc/apt/sources.list.d/provd-no-subscription.sources"

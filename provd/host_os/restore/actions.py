@@ -150,7 +150,8 @@ _HAS_SDN = """! grep -qs '"type"' "$r/etc/pve/sdn/.running-config" || echo yes""
 
 # A join does not write /etc/network/interfaces.d/sdn.
 _SDN = """\
-pvesh set "/nodes/$(hostname)/network" >&2 && ls "$r/etc/network/interfaces.d/sdn" >/dev/null || exit
+node="$(hostname | cut -d . -f 1)"
+pvesh set "/nodes/$node/network" >&2 && ls "$r/etc/network/interfaces.d/sdn" >/dev/null || exit
 echo "applied the networks of the cluster"
 """
 

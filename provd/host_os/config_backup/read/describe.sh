@@ -21,7 +21,7 @@ value_of() {
     nonempty "$value"
 }
 
-host="$(hostname)"
+host="$(hostname | cut -d . -f 1)"
 echo ssh >"$d/source"
 sed -n 's/^VERSION_CODENAME=//p' etc/os-release >"$d/release"
 cat proc/cmdline >"$d/cmdline"
@@ -102,7 +102,7 @@ cat var/lib/dpkg/info/*.list | awk -v d="$d" '
     /^\/(etc|root|usr\/(local|s?bin|libexec|lib\/(systemd|udev|firmware)|share\/(keyrings|kvm|perl5)))\// &&
         !($0 in changed) { packaged(substr($0, 2)) }' >"$d/packaged"
 find etc root -xdev -maxdepth 4 -type f ! -newer etc/machine-id | head -n 20000 >"$d/older"
-node="etc/pve/nodes/${host%%.*}"
+node="etc/pve/nodes/$host"
 [ ! -d "$node" ] || must files find "$node" -ignore_readdir_race -maxdepth 1 -type f -printf '%s %p\0'
 
 case "$1" in running | restored)
@@ -145,7 +145,7 @@ case "$1" in running | sizes)
         grep -oE '[A-Za-z][A-Za-z0-9._-]*:[^, ]*(vm|base|subvol|basevol)-[0-9]+-[^, ]+' >"$d/guest-volumes"
     awk '/^[a-z]+:/ { id = $2; key = /^zfspool:/ ? "pool" : /^lvm/ ? "vgname" : /^(dir|btrfs):/ ? "path" : "" }
         key != "" && $1 == key { print id, $2 }' etc/pve/storage.cfg >"$d/storage-places"
-    awk -v node="${host%%.*}" '$1 == "local:" { sub(/-.*/, "", $2); guest = $2 } $1 == "target" && $2 == node { print guest }' \
+    awk -v node="$host" '$1 == "local:" { sub(/-.*/, "", $2); guest = $2 } $1 == "target" && $2 == node { print guest }' \
         etc/pve/replication.cfg >"$d/replicas"
     ;;
 esac

@@ -29,7 +29,7 @@ esac
 def host(tmp_path: Path) -> FakeRoot:
     host = FakeRoot(tmp_path)
     host.program("ceph", CEPH)
-    host.program("hostname", "echo pve3\n")
+    host.program("hostname", "echo pve3.example.org\n")
     host.program("pveceph", 'rmdir "$PROVD_ROOT/var/lib/ceph/$1/ceph-$3" 2>/dev/null; exit 0\n')
     host.program("ceph-volume")
     host.program("sleep")
