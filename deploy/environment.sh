@@ -86,22 +86,25 @@ only_missing() {
     done <<<"$1"
 }
 
-# What virtual machines with real firmware need, for `install_missing`.
-FIRMWARE_LAB="ip iproute2
+# What virtual machines with real firmware need, for `install_missing`: with Proxmox's ISO, and with the lab's own.
+ISO_LAB="ip iproute2
 qemu-system-x86_64 qemu-system-x86
-qemu-system-aarch64 qemu-system-arm
-/usr/share/AAVMF/AAVMF_CODE.fd qemu-efi-aarch64
-/usr/share/doc/ipxe-qemu ipxe-qemu
 /usr/lib/ipxe/snponly.efi ipxe
 dnsmasq dnsmasq-base
-xorriso xorriso
-sshd openssh-server
 busybox busybox-static
 memtester memtester
 smartctl smartmontools
+nvme nvme-cli
+qemu-img qemu-utils
+/usr/share/OVMF/OVMF_CODE_4M.fd ovmf"
+FIRMWARE_LAB="$ISO_LAB
+qemu-system-aarch64 qemu-system-arm
+/usr/share/AAVMF/AAVMF_CODE.fd qemu-efi-aarch64
+/usr/share/doc/ipxe-qemu ipxe-qemu
+xorriso xorriso
+sshd openssh-server
 mkfs.ext4 e2fsprogs
 openssl openssl
-nvme nvme-cli
 efibootmgr efibootmgr
 grub-mkimage grub-common"
 

@@ -69,6 +69,35 @@ jobs:
       - uses: actions/checkout@v6
       - run: deploy/test --soak ${{ matrix.part }}
 
+  # Nothing waits for this job, because a new ISO or Proxmox's server can make it fail.
+  iso:
+    if: vars.PRIVILEGED_TESTS != 'false' && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
+    strategy:
+      fail-fast: false
+      matrix:
+        release: ["9", "8"]
+    timeout-minutes: 180
+    runs-on: ubuntu-latest
+    container:
+      image: debian:13
+      # For KVM and network namespaces.
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install --yes git nodejs && git config --system safe.directory '*'
+      - uses: actions/checkout@v6
+      - name: Check that the runner has KVM
+        run: |
+          test -c /dev/kvm && grep -qwE 'vmx|svm' /proc/cpuinfo && exit
+          echo "This job needs a runner with KVM and 16 GB of memory. Emulation would take many hours."
+          exit 1
+      - run: deploy/try --iso ${{ matrix.release }} --rebuild --once --evidence evidence
+      # This action refuses to run on Gitea. There, the log above has the result and provd's report.
+      - if: always() && github.server_url == 'https://github.com'
+        uses: actions/upload-artifact@v4
+        with:
+          name: proxmox-ve-${{ matrix.release }}
+          path: evidence
+
   package:
     needs: [test, components, actionlint]
     runs-on: ubuntu-latest
@@ -91,7 +120,8 @@ jobs:
           fi
           gitea() { curl -fsS -H "Authorization: token $GH_TOKEN" "$@"; }
           releases=$GITHUB_API_URL/repos/$GITHUB_REPOSITORY/releases
-          id=$(gitea --json "{\"tag_name\": \"$GITHUB_REF_NAME\"}" "$releases" | jq .id)
+          release=$(gitea --json "{\"tag_name\": \"$GITHUB_REF_NAME\"}" "$releases")
+          id=$(printf %s "$release" | jq .id)
           for package in dist/*.deb; do gitea -F "attachment=@$package" "$releases/$id/assets"; done
 
   image:

@@ -11,9 +11,11 @@ import trio
 
 from deploy.lab.homelab import free_port
 from deploy.lab.vm_guest.packages import NEWER_DEBIAN, CannotFetch, default_cache, newer_ipxe
+from deploy.lab.vm_lab.daemon import Json
 from deploy.lab.vm_lab.failures import raise_first_failure
+from deploy.lab.vm_lab.iso.machine import OVMF_CODE
 from deploy.lab.vm_lab.machine import AAVMF
-from deploy.lab.vm_lab.vm_lab import Json, VmLab, open_vm_lab
+from deploy.lab.vm_lab.vm_lab import VmLab, open_vm_lab
 
 TOKEN = "provd_" + "f" * 43
 TIMEOUT = 40 * 60.0
@@ -26,6 +28,7 @@ def missing() -> list[str]:
         "ip",
         "qemu-system-x86_64",
         "qemu-system-aarch64",
+        "qemu-img",
         "dnsmasq",
         "xorriso",
         "sshd",
@@ -38,7 +41,7 @@ def missing() -> list[str]:
     )
     path = f"{os.environ['PATH']}:/usr/sbin:/sbin"
     lacks = [program for program in programs if shutil.which(program, path=path) is None]
-    files = [*AAVMF, Path("/usr/lib/ipxe/snponly.efi")]
+    files = [*AAVMF, OVMF_CODE, Path("/usr/lib/ipxe/snponly.efi")]
     return (
         lacks + [str(file) for file in files if not file.exists()] + (["root"] if os.geteuid() != 0 else [])
     )

@@ -1,0 +1,132 @@
+"""`python -m deploy.lab.vm_lab.iso check|run DIRECTORY OPTION...`, for `deploy/try --iso`.
+
+`check` only checks the options and this computer. Relative paths begin at DIRECTORY.
+"""
+
+import os
+import secrets
+import signal
+import sys
+from pathlib import Path
+
+import trio
+from attrs import define
+
+from deploy.lab.vm_lab.iso import evidence, judge
+from deploy.lab.vm_lab.iso.errors import EXPECTED, Failed, cause_of
+from deploy.lab.vm_lab.iso.lab import open_iso_lab
+from deploy.lab.vm_lab.iso.options import BootMode, Options, parse_options
+from deploy.lab.vm_lab.iso.requirements import check_computer, has_kvm
+from deploy.lab.vm_lab.iso.state import open_state
+from deploy.lab.vm_lab.iso.timeline import Timeline, duration
+from deploy.lab.vm_lab.iso.trial import Trial
+
+INTERRUPTED = 130
+EMULATION_WARNING = """\
+Warning: no guest starts with KVM on this computer, so the machines are emulated.
+Expect 40 minutes or more for each installation.
+With `sudo PROVD_STATE_DIR=DIRECTORY deploy/try …`, a later run continues with the next step."""
+LIVE_SYSTEM_STATES = ("inspection", "pxe_booted")
+
+
+@define
+class Result:
+    status: int = INTERRUPTED
+
+
+def main() -> int:
+    action, start, *arguments = sys.argv[1:]
+    options = parse_options(arguments, os.environ, Path(start))
+    result = Result()
+    try:
+        if action == "check":
+            check_computer(options)
+            result.status = 0
+        else:
+            trio.run(_run_until_signal, options, result)
+    except* EXPECTED as group:
+        print(f"deploy/try: {cause_of(group)}", file=sys.stderr)
+        result.status = 1
+    return result.status
+
+
+async def _run_until_signal(options: Options, result: Result) -> None:
+    with trio.open_signal_receiver(signal.SIGINT, signal.SIGTERM, signal.SIGHUP) as signals:
+        async with trio.open_nursery() as nursery:
+
+            async def run_and_end() -> None:
+                await _run(options, result)
+                nursery.cancel_scope.cancel(reason="done")
+
+            nursery.start_soon(run_and_end)
+            await anext(signals)
+            nursery.cancel_scope.cancel(reason="interrupted")
+
+
+async def _run(options: Options, result: Result) -> None:
+    timeline = Timeline()
+    token = os.environ.get("PROVD_API_TOKEN") or f"provd_{secrets.token_urlsafe(32)}"
+    with open_state(options) as state:
+        kvm = await has_kvm()
+        timeline.say("The machines use KVM." if kvm else EMULATION_WARNING)
+        async with open_iso_lab(state, options.port, token, has_kvm=kvm) as lab:
+            trial = Trial(options=options, state=state, lab=lab, timeline=timeline, has_kvm=kvm)
+            result.status = 0 if await conclude(trial) else 1
+            if not options.once and lab.provd.is_running:
+                await _invite(trial)
+                await trio.sleep_forever()
+
+
+async def conclude(trial: Trial) -> bool:
+    """Run the trial, print provd's report and the result, keep the evidence, and return whether it passed."""
+    timeline = trial.timeline
+    started = trio.current_time()
+    failure = ""
+    try:
+        await trial.run()
+    except* EXPECTED as group:
+        failure = _describe_failure(trial, cause_of(group))
+        timeline.leave("failed")
+    verdict = failure or f"PASSED after {duration(trio.current_time() - started)}"
+    try:
+        timeline.say(
+            f"\n$ provd report --public\n{(await trial.lab.provd.provd('report', '--public')).strip()}"
+        )
+    except EXPECTED as error:
+        timeline.say(f"\nThere is no report: {error}")
+    timeline.say(f"\n{verdict}")
+    if failure or trial.options.evidence:
+        directory = await evidence.collect(trial.lab, timeline.lines, trial.options.evidence)
+        timeline.say(f"Logs, serial output and screenshots: {directory}")
+    if failure and trial.state.is_kept:
+        timeline.say("The same command begins this step again.")
+    return not failure
+
+
+def _describe_failure(trial: Trial, cause: str) -> str:
+    timeline = trial.timeline
+    state = f", in the state {timeline.state}" if timeline.state else ""
+    lines = [f'FAILED at the step "{timeline.step}"{state}:', cause]
+    try:  # Whatever has failed first, a changed disk must not stay unnoticed.
+        judge.check_data_disks([trial.lab.node(machine) for machine in trial.lab.machines if machine.process])
+    except Failed as error:
+        if str(error) != cause:
+            lines.append(str(error))
+    if timeline.state in LIVE_SYSTEM_STATES and trial.options.boot_mode is BootMode.AUTO:
+        lines.append("To boot without provd's live system, add --boot-mode original.")
+    return "\n".join(lines)
+
+
+async def _invite(trial: Trial) -> None:
+    lab = trial.lab
+    say = trial.timeline.say
+    say(f"\n  Dashboard, with a one-time sign-in link: {await lab.provd.sign_in_link()}")
+    for machine in lab.machines:
+        if machine.on:
+            say(f"  Proxmox VE on {machine.name}: {lab.proxmox_urls[machine.name]}")
+    say(f"  The nodes' user is root, with the password {trial.state.progress.root_password}")
+    say("  Ctrl-C stops everything.")
+
+
+if __name__ == "__main__":
+    sys.exit(main())

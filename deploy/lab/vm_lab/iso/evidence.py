@@ -1,0 +1,66 @@
+"""Collects what explains the result of a trial: logs, serial consoles, screenshots and provd's report."""
+
+import os
+import shutil
+import tempfile
+from collections.abc import Awaitable, Callable
+from functools import partial
+from pathlib import Path
+
+import trio
+
+from deploy.lab.vm_lab.daemon import Provd
+from deploy.lab.vm_lab.iso.errors import EXPECTED
+from deploy.lab.vm_lab.iso.lab import IsoLab
+from deploy.lab.vm_lab.iso.machine import BlankMachine
+from deploy.lab.vm_lab.iso.requirements import TEMPORARY_FILES
+
+PART_SECONDS = 90.0
+
+Save = Callable[[Path], Awaitable[None]]
+
+
+async def collect(lab: IsoLab, transcript: list[str], parent: Path | None) -> Path:
+    """Write the evidence into a new directory in `parent`, and return it. It belongs to sudo's caller."""
+    if parent is not None:
+        await trio.Path(parent).mkdir(parents=True, exist_ok=True)
+    directory = Path(tempfile.mkdtemp(prefix="provd-evidence.", dir=parent or TEMPORARY_FILES))
+    (directory / "terminal.txt").write_text("\n".join(transcript) + "\n")
+    logs = {"provd.log": lab.provd.log, "dnsmasq.log": lab.provd.directory / "dnsmasq.log"}
+    parts: dict[str, Save] = {"report.txt": partial(_save_report, lab.provd)}
+    for machine in lab.machines:
+        if machine.process is not None:
+            logs[f"{machine.name}-serial.log"] = machine.console_file
+            logs[f"{machine.name}-qemu.log"] = machine.log
+            parts[f"{machine.name}-screen.png"] = machine.save_screen
+            parts[f"{machine.name}-journal.log"] = partial(_save_journal, lab, machine)
+    async with trio.open_nursery() as nursery:
+        for name, save in parts.items():
+            nursery.start_soon(_save_or_explain, save, directory / name)
+    for name, log in logs.items():
+        if log.exists():
+            shutil.copy(log, directory / name)
+    _give_to_caller(directory)
+    return directory
+
+
+def _give_to_caller(directory: Path) -> None:
+    if "SUDO_UID" in os.environ and "SUDO_GID" in os.environ:
+        for path in (*directory.iterdir(), directory):
+            os.chown(path, int(os.environ["SUDO_UID"]), int(os.environ["SUDO_GID"]))
+
+
+async def _save_or_explain(save: Save, file: Path) -> None:
+    try:
+        with trio.fail_after(PART_SECONDS):
+            await save(file)
+    except (*EXPECTED, trio.TooSlowError) as error:
+        file.with_name(f"{file.name}.missing").write_text(f"{str(error) or 'Timed out'}\n")
+
+
+async def _save_report(provd: Provd, file: Path) -> None:
+    await trio.Path(file).write_text(await provd.provd("report", "--output", "-"))
+
+
+async def _save_journal(lab: IsoLab, machine: BlankMachine, file: Path) -> None:
+    await trio.Path(file).write_text(await lab.node(machine).read("journalctl --boot --no-pager"))

@@ -1,0 +1,40 @@
+"""Logs in to the nodes as their owner would: with ssh and root's password, and without provd's keys."""
+
+import os
+from pathlib import Path
+from subprocess import CompletedProcess
+
+import trio
+from attrs import frozen
+
+from deploy.lab.vm_lab import processes
+from deploy.lab.vm_lab.lan import Lan
+
+COMMAND_SECONDS = 300.0
+"""Under emulation, one of Proxmox's commands can take a minute."""
+SSH_FAILED = 255
+
+
+@frozen
+class Login:
+    lan: Lan
+    password: str
+
+    async def run(self, address: str, command: str) -> CompletedProcess[str]:
+        """Run a shell command as root. The exit status is 255 if the node does not answer."""
+        ssh = [
+            *("ssh", "-F", os.devnull, "-oLogLevel=ERROR", "-oConnectTimeout=60"),
+            *("-oPubkeyAuthentication=no", "-oNumberOfPasswordPrompts=1"),
+            # The LAN is closed, and each installation has new host keys.
+            *("-oStrictHostKeyChecking=no", f"-oUserKnownHostsFile={os.devnull}"),
+            f"-oGlobalKnownHostsFile={os.devnull}",
+            *(f"root@{address}", command),
+        ]
+        environ = {
+            "SSH_ASKPASS": str(Path(__file__).with_name("askpass")),
+            "SSH_ASKPASS_REQUIRE": "force",
+            "PROVD_TRIAL_PASSWORD": self.password,
+        }
+        with trio.move_on_after(COMMAND_SECONDS):
+            return await processes.run(self.lan.inside(self.lan.lan, ssh), environ=environ)
+        return CompletedProcess(ssh, SSH_FAILED, "", f"no reply within {COMMAND_SECONDS:.0f} s")

@@ -1,0 +1,197 @@
+"""The steps of a trial, in their order. A kept directory continues with the first that has not passed."""
+
+import secrets
+import shutil
+from collections.abc import Awaitable, Callable, Sequence
+from functools import partial
+
+import trio
+from attrs import frozen
+
+from deploy.lab.vm_lab.iso import judge
+from deploy.lab.vm_lab.iso.errors import Failed
+from deploy.lab.vm_lab.iso.image import import_iso
+from deploy.lab.vm_lab.iso.lab import IsoLab, write_configuration
+from deploy.lab.vm_lab.iso.machine import BlankMachine
+from deploy.lab.vm_lab.iso.options import Options
+from deploy.lab.vm_lab.iso.owner import Owner
+from deploy.lab.vm_lab.iso.state import TrialState
+from deploy.lab.vm_lab.iso.timeline import Timeline, duration
+
+IMAGE_STEP = "image"
+STEP_SECONDS = 10 * 3600.0
+"""provd's own deadlines come earlier, and name a cause."""
+BOOT_SECONDS = 30 * 60.0
+QUORUM_SECONDS = 180.0
+"""For nodes that have booted."""
+WATCH_SECONDS = 2.0
+
+
+@frozen
+class Step:
+    key: str
+    title: str
+    run: Callable[[], Awaitable[None]]
+
+
+@frozen(kw_only=True, eq=False)
+class Trial:
+    options: Options
+    state: TrialState
+    lab: IsoLab
+    timeline: Timeline
+    has_kvm: bool
+
+    @property
+    def _owner(self) -> Owner:
+        return Owner(provd=self.lab.provd, timeline=self.timeline, boot_mode=self.options.boot_mode)
+
+    @property
+    def installed(self) -> list[BlankMachine]:
+        """The machines whose first installation has passed."""
+        return [machine for machine in self.lab.machines if machine.name in self.state.progress.passed]
+
+    def _steps(self) -> list[Step]:
+        first, second = self.lab.machines
+        steps = [
+            Step(first.name, f"install {first.name}, and create the cluster", partial(self._install, first)),
+            Step(second.name, f"install {second.name}, and join it", partial(self._install, second)),
+        ]
+        if self.options.rebuild:
+            steps += [
+                Step("rehearsal", f"rehearse the rebuild of {second.name}", partial(self._rehearse, second)),
+                Step("rebuild", f"rebuild {second.name}", partial(self._rebuild, second)),
+            ]
+        return steps
+
+    async def run(self) -> None:
+        """Run the steps that have not passed yet. Raises one of `EXPECTED`, possibly in a group."""
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(self.timeline.remind)
+            nursery.start_soon(self._watch_machines)
+            await self._prepare()
+            for step in self._steps():
+                if step.key not in self.state.progress.passed:
+                    await self._take(step)
+            nursery.cancel_scope.cancel(reason="passed")
+
+    async def _watch_machines(self) -> None:
+        while True:
+            for machine in self.lab.machines:
+                if failure := machine.failure:
+                    raise Failed(failure)
+            await trio.sleep(WATCH_SECONDS)
+
+    async def _prepare(self) -> None:
+        """Import the ISO or resume the former run, and start provd."""
+        if self.state.progress.has_unfinished_step:
+            self.timeline.say("The last step of the former run has not passed, so it begins again.")
+            await self._roll_back()
+        if IMAGE_STEP not in self.state.progress.passed:
+            self.timeline.begin("import the ISO")
+            name = await import_iso(self.options, self.state.directory, self.lab.provd.token, self.timeline)
+            self.timeline.leave(name)
+            self._record_pass(IMAGE_STEP)
+        if self.installed:
+            self.timeline.begin("boot the nodes of the former run")
+            await self._boot_nodes()
+        self.timeline.step = "start provd"
+        write_configuration(self.state.directory, self.options, has_kvm=self.has_kvm)
+        await self.lab.provd.start_provd()
+        await self._owner.set_root_password(self.state.progress.root_password)
+        self.timeline.say(f"\nDashboard, with a one-time sign-in link: {await self.lab.provd.sign_in_link()}")
+
+    async def _take(self, step: Step) -> None:
+        self.timeline.begin(step.title)
+        if self.state.is_kept:
+            await self._take_snapshots()
+        with trio.move_on_after(STEP_SECONDS) as time_limit:
+            await step.run()
+        if time_limit.cancelled_caught:
+            raise Failed(f"Timed out after {duration(STEP_SECONDS)} hours")
+        self._record_pass(step.key)
+
+    def _record_pass(self, key: str) -> None:
+        self.state.progress.passed.append(key)
+        self.state.progress.has_unfinished_step = False
+        self.state.save()
+
+    async def _take_snapshots(self) -> None:
+        await self.lab.provd.stop_provd()
+        self.state.take_provd_snapshot()
+        for machine in self.installed:
+            await machine.take_snapshot()
+        self.state.progress.has_unfinished_step = True
+        self.state.save()
+        await self.lab.provd.start_provd()
+
+    async def _roll_back(self) -> None:
+        self.state.roll_provd_back()
+        for machine in self.lab.machines:
+            if machine in self.installed:
+                await machine.roll_back()
+            elif machine.directory.exists():
+                shutil.rmtree(machine.directory)
+        self.state.progress.has_unfinished_step = False
+        self.state.save()
+
+    async def _boot_nodes(self) -> None:
+        self.timeline.enter("boot")
+        for machine in self.installed:
+            await machine.power_on()
+            await machine.shrink()
+        for machine in self.installed:
+            await self._retry(
+                partial(self.lab.node(machine).read, "systemctl is-active pveproxy"), BOOT_SECONDS
+            )
+        await self._retry(partial(self._judge, self.installed), QUORUM_SECONDS)
+
+    async def _retry(self, check: Callable[[], Awaitable[object]], seconds: float) -> None:
+        """Repeat a check until it passes. A check that begins after `seconds` is the last."""
+        deadline = trio.current_time() + seconds
+        while trio.current_time() < deadline:
+            try:
+                await check()
+            except Failed as error:
+                self.timeline.note(str(error))
+                await trio.sleep(10)
+            else:
+                return
+        await check()
+
+    async def _install(self, machine: BlankMachine) -> None:
+        await self._owner.install(machine, creates_cluster=not self.installed)
+        await self._judge([*self.installed, machine])
+        await machine.shrink()
+
+    async def _rehearse(self, machine: BlankMachine) -> None:
+        before = await self._mark(machine)
+        await self._owner.rehearse(machine)
+        await self._judge(self.installed, partial(judge.check_rehearsed, self.lab.node(machine), before))
+        await machine.shrink()
+
+    async def _rebuild(self, machine: BlankMachine) -> None:
+        before = await self._mark(machine)
+        await self._owner.rebuild(machine)
+        await self._judge(self.installed, partial(judge.check_rebuilt, self.lab.node(machine), before))
+        await machine.shrink()
+
+    async def _mark(self, machine: BlankMachine) -> judge.MarkedSystem:
+        """Prepare a node for the installer's boot."""
+        await machine.grow()
+        return await judge.mark(self.lab.node(machine), secrets.token_hex(16))
+
+    async def _judge(
+        self, machines: Sequence[BlankMachine], check_marker: Callable[[], Awaitable[None]] | None = None
+    ) -> None:
+        if self.timeline.state != "judge":
+            self.timeline.enter("judge")
+        nodes = [self.lab.node(machine) for machine in machines]
+        await judge.check_cluster(nodes)
+        if check_marker is not None:
+            await check_marker()
+        for node in nodes:
+            await node.read("sync")  # The lab ends by cutting the power.
+        marker = "" if check_marker is None else ", marker"
+        names = " and ".join(node.name for node in nodes)
+        self.timeline.leave(f"OK on {names}: services, quorum, storages, root's keys, second disk{marker}")

@@ -1,0 +1,82 @@
+"""How the owner of a trial follows an operation of provd."""
+
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+
+import httpx
+import pytest
+
+from deploy.lab.vm_lab.daemon import Provd, Refused
+from deploy.lab.vm_lab.iso.errors import Failed
+from deploy.lab.vm_lab.iso.options import BootMode
+from deploy.lab.vm_lab.iso.owner import Owner
+from deploy.lab.vm_lab.iso.timeline import Timeline
+
+DONE = {"id": 7, "host_id": 2, "noun": "rebuild", "active": False, "paused": None, "outcome": "done"}
+FAILED = DONE | {"outcome": "failed", "cause": "no disk", "evidence": ["its log"], "advice": ["Add one."]}
+
+
+def row(event="host.changed", before=None, after=None, level="info", message="news"):
+    return {"id": 1, "event": event, "before": before, "after": after, "level": level, "message": message}
+
+
+@pytest.fixture
+def scene(tmp_path):
+    """An owner, a machine, and what provd replies, by the end of a request's path."""
+    replies = {
+        "hosts": {"hosts": [{"id": 2, "mac": "02:00:00:00:03:12"}]},
+        "rebuild": DONE,
+        "rehearse": DONE,
+        "7": DONE,
+        "activity": {"activity": []},
+        "leftovers": {"leftovers": []},
+        "rehearsal": {"reached_installer_at": "2026-01-05T00:00:00Z", "problem": None},
+    }
+
+    def respond(request):
+        reply = replies[request.url.path.rpartition("/")[2]]
+        return httpx.Response(reply.get("status", 200), json=reply)
+
+    client = httpx.AsyncClient(base_url="http://127.0.0.1", transport=httpx.MockTransport(respond))
+    provd = Provd(directory=tmp_path, launcher=(), client=client, token="")
+    return SimpleNamespace(
+        owner=Owner(provd=provd, timeline=Timeline(), boot_mode=BootMode.AUTO),
+        machine=AsyncMock(mac="02:00:00:00:03:12"),
+        replies=replies,
+    )
+
+
+async def test_a_failure_has_the_cause_and_the_state_before_it(scene):
+    rows = [row(before="pxe_booted", after="installing"), row(before="installing", after="failed")]
+    scene.replies |= {"7": FAILED, "activity": {"activity": rows}}
+    with pytest.raises(Failed, match=r"^no disk\nits log\nAdd one\.$"):
+        await scene.owner.rebuild(scene.machine)
+    assert scene.owner.timeline.state == "installing"
+
+
+@pytest.mark.parametrize(
+    ("replies", "message"),
+    [
+        ({"rehearse": {"status": 409, "detail": "quorum: pve1 is off"}}, "409: quorum: pve1 is off$"),
+        ({"7": DONE | {"active": True, "paused": "the clock has jumped"}}, "the clock has jumped"),
+        (
+            {"7": DONE | {"active": True}, "activity": {"activity": [row("disks.undecided")]}},
+            "asks a question",
+        ),
+        ({"leftovers": {"leftovers": [{"message": "no storage"}]}}, "left a step unfinished: no storage"),
+        ({"rehearsal": {"reached_installer_at": None, "problem": None}}, "has not reached the installer"),
+        ({"rehearsal": {"reached_installer_at": "now", "problem": "no such disk"}}, "no such disk"),
+    ],
+)
+async def test_anything_but_a_whole_success_fails_at_once(scene, replies, message):
+    scene.replies |= replies
+    with pytest.raises((Failed, Refused), match=message):
+        await scene.owner.rehearse(scene.machine)
+
+
+async def test_presses_reset_when_provd_asks_for_it(scene):
+    request = row("rehearsal.reset_needed", level="warning", message="Reset \x1b[2Jit")
+    scene.replies["activity"] = {"activity": [request]}
+    await scene.owner.rehearse(scene.machine)
+    scene.machine.reset.assert_awaited_once()
+    assert "    warning: Reset [2Jit" in scene.owner.timeline.lines

@@ -1,0 +1,174 @@
+"""The order of a trial's steps, its result, and how a kept directory continues, with fake machines."""
+
+from functools import partial
+from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+
+import pytest
+import trio
+from attrs import evolve
+
+from deploy.lab.vm_lab.iso import data_disk, evidence, judge, trial
+from deploy.lab.vm_lab.iso.__main__ import conclude
+from deploy.lab.vm_lab.iso.errors import Failed
+from deploy.lab.vm_lab.iso.options import Options, Release
+from deploy.lab.vm_lab.iso.state import open_state
+from deploy.lab.vm_lab.iso.timeline import Timeline
+
+FIRST = ["install pve1", "judge pve1", "shrink pve1"]
+SECOND = ["snapshot pve1", "install pve2", "judge pve1 pve2", "shrink pve2"]
+BEFORE_BOOT = ["snapshot pve1", "snapshot pve2", "grow pve2"]
+REHEARSAL = [*BEFORE_BOOT, "rehearse pve2", "judge pve1 pve2", "check_rehearsed pve2", "shrink pve2"]
+REBUILD = [*BEFORE_BOOT, "rebuild pve2", "judge pve1 pve2", "check_rebuilt pve2", "shrink pve2"]
+
+
+class Bench:
+    """Runs trials, and notes their actions. Before an action, it calls what `faults` has for it."""
+
+    def __init__(self, directory, monkeypatch):
+        self.options = Options(source=Release("9"), state=directory / "kept", once=True)
+        self.faults = {}
+        self.actions = []
+        owner = AsyncMock(**{name: self.action(name) for name in ("install", "rehearse", "rebuild")})
+        monkeypatch.setattr(trial, "Owner", lambda **_: owner)
+        monkeypatch.setattr(trial, "import_iso", self.import_iso)
+        monkeypatch.setattr(judge, "check_cluster", lambda nodes: self.action("judge")(*nodes))
+        monkeypatch.setattr(judge, "mark", AsyncMock())
+        for check in ("check_rehearsed", "check_rebuilt"):
+            monkeypatch.setattr(judge, check, lambda node, _, check=check: self.action(check)(node))
+        monkeypatch.setattr(evidence, "collect", AsyncMock(return_value=Path("evidence")))
+
+    async def import_iso(self, *_):
+        await self.action("import")()
+        return "proxmox-ve_9.2-1"
+
+    def action(self, verb):
+        async def act(*machines, **_):
+            action = " ".join([verb, *(machine.name for machine in machines)])
+            self.actions.append(action)
+            self.timeline.enter(verb)
+            if action in self.faults:
+                await self.faults.pop(action)()
+
+        return act
+
+    def machine(self, name):
+        directory = self.options.state / name
+        directory.mkdir(exist_ok=True)
+        machine = SimpleNamespace(
+            name=name, directory=directory, failure=None, process=True, read=AsyncMock()
+        )
+        machine.data_disk = self.options.state / f"{name}.img"
+        data_disk.write(machine.data_disk)
+        for method in ("power_on", "shrink", "grow", "take_snapshot", "roll_back"):
+            act = self.action(method.removeprefix("take_"))
+            setattr(machine, method, lambda act=act: act(machine))
+        return machine
+
+    async def run(self, **changes):
+        """Returns whether the trial has passed."""
+        self.actions = []
+        self.timeline = Timeline()
+        options = evolve(self.options, **changes)
+        with open_state(options) as state:
+            self.machines = (self.machine("pve1"), self.machine("pve2"))
+            provd = AsyncMock(**{"provd.return_value": "the public report", "sign_in_link.return_value": ""})
+            lab = SimpleNamespace(provd=provd, machines=self.machines, node=lambda machine: machine)
+            return await conclude(
+                trial.Trial(options=options, state=state, lab=lab, timeline=self.timeline, has_kvm=True)
+            )
+
+    @property
+    def output(self):
+        return "\n".join(self.timeline.lines)
+
+
+@pytest.fixture
+def bench(tmp_path, monkeypatch):
+    return Bench(tmp_path, monkeypatch)
+
+
+async def test_installs_one_machine_at_a_time_and_judges_each_step(bench, autojump_clock):
+    bench.faults["install pve2"] = partial(trio.sleep, 125)
+    assert await bench.run(rebuild=True)
+    assert bench.actions == ["import", *FIRST, *SECOND, *REHEARSAL, *REBUILD]
+    assert "  install         2:05\n" in bench.output
+    assert bench.output.endswith("the public report\n\nPASSED after 2:05")
+
+
+async def test_a_later_run_judges_the_kept_nodes_and_continues(bench):
+    assert await bench.run()
+    assert await bench.run(rebuild=True)
+    boot = ["power_on pve1", "shrink pve1", "power_on pve2", "shrink pve2", "judge pve1 pve2"]
+    assert bench.actions == [*boot, *REHEARSAL, *REBUILD]
+
+
+async def test_a_failed_step_is_named_and_begins_again_from_its_snapshots(bench):
+    database = bench.options.state / "state/provd.db"
+    image = bench.options.state / "state/images/proxmox.iso"
+
+    async def succeed():
+        database.write_text("one node")
+        image.parent.mkdir()
+        image.write_text("an ISO")
+
+    async def fail():
+        database.write_text("half of a second node")
+        database.with_suffix(".db-wal").touch()
+        (bench.machines[1].directory / "system.qcow2").touch()
+        raise Failed("no quorum")
+
+    bench.faults = {"install pve1": succeed, "install pve2": fail}
+    assert not await bench.run()
+    assert 'FAILED at the step "install pve2, and join it", in the state install:\nno quorum' in bench.output
+    assert "Logs, serial output and screenshots: evidence" in bench.output
+
+    assert await bench.run()
+    assert bench.actions == ["roll_back pve1", "power_on pve1", "shrink pve1", "judge pve1", *SECOND]
+    assert {path.name for path in database.parent.iterdir()} == {"provd.db", "images"}
+    assert (database.read_text(), image.read_text()) == ("one node", "an ISO")
+    assert not bench.machines[1].directory.exists()
+
+
+async def test_the_judge_overrules_a_success_of_provd(bench):
+    bench.faults["judge pve1 pve2"] = AsyncMock(side_effect=Failed("corosync is not running on pve2"))
+    assert not await bench.run(rebuild=True)
+    assert bench.actions[-1] == "judge pve1 pve2"
+    assert "in the state judge:\ncorosync is not running on pve2" in bench.output
+
+
+async def test_a_kernel_panic_ends_the_wait_and_a_changed_disk_is_named_too(bench, autojump_clock):
+    async def panic():
+        bench.machines[0].failure = "Kernel panic"
+        bench.machines[0].data_disk.write_bytes(b"")
+        await trio.sleep_forever()
+
+    bench.faults["install pve1"] = panic
+    assert not await bench.run()
+    assert "Kernel panic\nThe second disk of pve1 has another checksum" in bench.output
+    assert trio.current_time() <= trial.WATCH_SECONDS
+
+
+async def test_a_directory_keeps_its_iso_once_that_is_imported(bench):
+    bench.faults["import"] = AsyncMock(side_effect=Failed("damaged"))
+    assert not await bench.run(source=Release("8"))
+    assert await bench.run()
+    with pytest.raises(Failed, match=r"has a trial of another ISO \(release 9\)"):
+        await bench.run(source=Release("8"))
+
+
+def test_leaves_a_directory_with_other_files_alone(tmp_path):
+    (tmp_path / "state").mkdir()
+    with (
+        pytest.raises(Failed, match="has other files"),
+        open_state(Options(source=Release("9"), state=tmp_path)),
+    ):
+        pass
+    assert [path.name for path in tmp_path.iterdir()] == ["state"]
+
+
+def test_a_directory_has_one_trial_at_a_time(tmp_path):
+    options = Options(source=Release("9"), state=tmp_path)
+    with open_state(options), pytest.raises(Failed, match="Another trial runs"), open_state(options):
+        pass
