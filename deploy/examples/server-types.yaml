@@ -33,6 +33,8 @@ server_types:
     product: pve
     # For the kernel of the installer, for example for a black screen or a serial console. Proxmox VE keeps them.
     installer_arguments: [nomodeset, "console=ttyS0,115200"]
+    # original: boot Proxmox's unchanged installer. The disks must then be named by their serial numbers.
+    boot_mode: auto
     # All disks of the RAID, including the boot disk. ALL of them are erased.
     disks: [/dev/sda, /dev/sdb]
     timezone: Europe/Vienna

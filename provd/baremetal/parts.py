@@ -26,6 +26,7 @@ from provd.baremetal.pxe.database_policy import HostBootPolicy
 from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.baremetal.pxe.shim_finder import ShimFinder
 from provd.baremetal.pxe.start_machine import NetworkStart
+from provd.baremetal.stuck_live_systems import StuckLiveSystems
 from provd.config.provisioning import Config
 from provd.domain.text.secrets import Secret
 from provd.operations.parts import Engine
@@ -70,6 +71,7 @@ class BaremetalParts:
             pxe=config.pxe.enabled,
             downloading=lambda host_id: downloads.is_downloading(host_id),  # Each of the two needs the other.
             kernel_arguments=core.server_types.installer_arguments,
+            boot_choice=core.server_types.boot_choice,
         )
         downloads = Downloads(partial(boot_servers.report_download, app_state, boot_tracker.on_contact))
         live_system = await trio.to_thread.run_sync(build_system)
@@ -93,7 +95,12 @@ class BaremetalParts:
             network_start=NetworkStart(app_state, power, boot_tracker),
             tool_starter=ToolStarter(app_state, tool_access, power),
             installer_access=InstallerAccess(
-                config, app_state, core.seal, partial(_mode_file, config), live_system
+                config,
+                app_state,
+                core.seal,
+                partial(_mode_file, config),
+                StuckLiveSystems(core.store, loader_records),
+                live_system,
             ),
             downloads=downloads,
             image_jobs=image_jobs,

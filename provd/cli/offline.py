@@ -196,7 +196,7 @@ def import_image(
             make_default=make_default,
             progress=progress,
         )
-        return image_view(trio.run(work))
+        return image_view(library, trio.run(work))
 
 
 def create_sign_in_link(file: Path | None, user: str, role: Role) -> views.LinkView:

@@ -210,7 +210,9 @@ class ProxmoxSection:
     own_guest: Annotated[int, guest_id] | None = None
     """The guest in which provd runs; 0 for none. None: provd finds it by its MAC address."""
     installer_url: WebUrl = ""
-    """Another web server that has vmlinuz, initrd.img and proxmox.iso. Empty: provd's own images."""
+    """Another web server that has vmlinuz, initrd.img and proxmox.iso, from Proxmox's `prepare-iso --pxe`.
+    Empty: provd's own images.
+    """
     api_port: Port = 8006
     """The port of the Proxmox VE API on the nodes."""
     iso_mirror: WebUrl = ""

@@ -22,6 +22,7 @@ from provd.domain.baremetal.power import PowerDriver
 from provd.domain.errors import ConfigError, Invalid, Problem
 from provd.domain.hosts import TEST_MACHINE, AddressPool, Host, Membership, parse_hostname
 from provd.domain.provisioning import install_plan, kernel_workarounds
+from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.disk_options import (
     DEFAULT_BTRFS,
     DEFAULT_LVM,
@@ -86,6 +87,10 @@ class ServerType:
     """What rebuilds install, unless the host has its own."""
     installer_arguments: tuple[KernelArgument, ...] = ()
     """For the kernel of the installer and the live system. Proxmox VE also keeps them in the new system."""
+    boot_mode: BootChoice = BootChoice.AUTO
+    """With `original`, the installer boots as Proxmox documents it, without provd's live system. That needs
+    disks that are named by their serial numbers.
+    """
     disks: tuple[Disk, ...] = ()
     """All disks of a RAID, including the boot disk. Empty: all disks of a node's old system RAID are erased
     if it keeps that layout, and otherwise only the boot disk.
@@ -257,6 +262,11 @@ class ServerTypes:
         server_type = self.of(host)
         configured = server_type.installer_arguments if server_type is not None else ()
         return kernel_workarounds.merged(host.needs.kernel_arguments, configured)
+
+    def boot_choice(self, host: Host) -> BootChoice:
+        """Return the host's setting `boot_mode`: its own, or else that of its type."""
+        server_type = self.of(host)
+        return host.options.boot_mode or (server_type.boot_mode if server_type else BootChoice.AUTO)
 
     def is_standalone(self, host: Host) -> bool:
         """Whether the host joins no cluster, by its options or its product, and is ready once installed."""

@@ -12,6 +12,7 @@ from attrs import field, frozen
 from provd.domain.baremetal.power import HostPowerDriver, host_driver_errors
 from provd.domain.errors import Invalid, Problem
 from provd.domain.lifecycle import State
+from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.profile import Profile
@@ -228,6 +229,8 @@ class HostOptions:
     """
     loader: str | None = None
     """The file name of another iPXE build, like ipxe.efi if snponly.efi fails."""
+    boot_mode: BootChoice | None = None
+    """Overrides `boot_mode` of its server type."""
     product: Product | None = None
     """What a rebuild installs."""
     cluster: Membership | None = None

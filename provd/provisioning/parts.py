@@ -15,6 +15,7 @@ from provd.provisioning.hosts.inventory import InventoryRemoval
 from provd.provisioning.hosts.register import HostRegistry
 from provd.provisioning.manual_install.start import SystemAdder
 from provd.provisioning.manual_install.target import ManualInstallReader
+from provd.provisioning.needs_live_system import LiveImages
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.last_check import LastCheck
 from provd.provisioning.preflight.parts import build_preflight
@@ -68,6 +69,7 @@ class ProvisioningParts:
         access = proxmox.access
         passwords = proxmox.passwords
         installer_access = baremetal.installer_access
+        live_images = LiveImages(server_types, installer_access)
         preflight = build_preflight(core, proxmox, baremetal, host_os, cluster)
         registry = HostRegistry(config, server_types, app_state, baremetal.power_passwords)
         manual_install_reader = ManualInstallReader(config, server_types, core.store)
@@ -77,6 +79,7 @@ class ProvisioningParts:
             network_start=baremetal.network_start,
             deadlines=baremetal.deadlines,
             installer_access=installer_access,
+            live_images=live_images,
         )
         engine.services.add(
             LastCheck(preflight), disk_wipe, selftest_machines, InventoryRemoval(config, core.environ)
@@ -88,7 +91,7 @@ class ProvisioningParts:
             preflight=preflight,
             passwords=passwords,
             operations=operations,
-            installer_access=installer_access,
+            live_images=live_images,
         )
         creator = ClusterCreator(
             access=access, server_types=server_types, app_state=app_state, rebuilds=rebuilds
@@ -117,7 +120,7 @@ class ProvisioningParts:
                 app_state=app_state,
                 registry=registry,
                 operations=operations,
-                installer_access=installer_access,
+                live_images=live_images,
                 rebuilds=rebuilds,
                 creator=creator,
                 systems=host_os.system_reader,
@@ -133,14 +136,20 @@ class ProvisioningParts:
                 operations=operations,
             ),
             decommission_starter=DecommissionStarter(
-                app_state, proxmox.connection, passwords, operations, preflight, drain=config.proxmox.drain
+                app_state,
+                proxmox.connection,
+                passwords,
+                operations,
+                preflight,
+                live_images,
+                drain=config.proxmox.drain,
             ),
             wipe_starter=WipeStarter(
                 app_state=app_state,
                 protection=baremetal.protection,
                 preflight=preflight,
                 operations=operations,
-                installer_access=installer_access,
+                live_images=live_images,
             ),
             selftest_starter=SelftestStarter(
                 SelftestChecks(

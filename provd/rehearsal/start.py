@@ -13,11 +13,12 @@ from provd.domain.failures import NoAnswer
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation
-from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.text.wording import listed
 from provd.domain.updates.packages import UpdatePreview
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.checks import (
+    boot_mode,
+    disks,
     image,
     installation,
     membership,
@@ -41,9 +42,11 @@ _REQUIRED = (
     installation.network_boot,
     secure_boot.secure_boot,
     installation.plan,
+    disks.original_disks,
 )
 _TRIED = (
     image.download,
+    boot_mode.boot_mode,
     installation.memory_size,
     installation.kernel_arguments,
     installation.boot_entry,
@@ -101,7 +104,7 @@ class RehearsalStarter:
         rehearsal = Rehearsal(
             mac=facts.host.mac,
             image="that of proxmox.installer_url",
-            can_reboot=facts.installer.boot_mode is not BootMode.PLAIN,
+            can_reboot=facts.installer.boot_mode.has_relay,
             disks=facts.disk_selection,
         )
         return report, RehearsalOptions(
@@ -131,7 +134,7 @@ def _as_warning(check: Check) -> Check:
 
 
 def _way_back(facts: RebuildFacts) -> Check:
-    if facts.installer.boot_mode is not BootMode.PLAIN:
+    if facts.installer.boot_mode.has_relay:
         return ok(
             "way back", f"provd reboots {facts.name} from the installer. If its boot hangs, you reset it."
         )

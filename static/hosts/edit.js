@@ -14,7 +14,7 @@ export function wireEdit(id) {
   wireForm("edit-form", async (fields) => {
     const changed = (name) => fields[name] !== opened[name];
     const request = {};
-    for (const name of ["hostname", "mac", "server_type", "serial"].filter(changed)) request[name] = fields[name];
+    for (const name of ["hostname", "mac", "server_type", "serial", "boot_mode"].filter(changed)) request[name] = fields[name];
     if (changed("disks")) request.disks = fields.disks.split("\n").map((line) => line.trim()).filter(Boolean);
     const parts = ["cidr", "gateway", "dns"];
     if (parts.some((name) => changed(`address.${name}`))) {

@@ -16,10 +16,14 @@ class Faults:
     """`loader`, `live_system` or `installer`: it stops there without a network, until it is reset."""
     no_live_driver: bool = False
     """Only the installer has a driver for the network card, the live system has none."""
+    loses_init: bool = False
+    """The kernel does not keep the installer's /init if an archive replaces it, and panics without it."""
     needs_argument: str = ""
     """The installer hangs without this kernel argument."""
     port_forwards_late: bool = False
     """The installer gets its DHCP lease only after it has tried to request its answer file."""
+    spanning_tree: bool = False
+    """The switch port forwards after 30 s, which is too late for an installer with its own DHCP timeout."""
     answer_response_lost: bool = False
     """The first answer file gets lost. An operator at the console requests it again."""
     memory_fails: bool = False

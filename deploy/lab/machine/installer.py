@@ -145,6 +145,12 @@ def find_iso(boots: Boots) -> None:
         raise InstallerRefused("no device with valid ISO found")
 
 
+def has_file(boots: Boots, name: str) -> bool:
+    """Whether an archive that was appended to the initrd has this file."""
+    entry = re.compile(rb"070701[0-9A-Fa-f]{104}" + re.escape(name.encode()) + rb"\0")
+    return any(entry.search(image.content) for image in boots.initrds if not image.arguments)
+
+
 def find_token(boots: Boots) -> str | None:
     """The token for the answer file, if provd has prepared the ISO."""
     found = (re.search(rb'\ntoken = "([^"]+)"\n', image.content) for image in boots.initrds)

@@ -34,7 +34,7 @@ from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.follow import follow_settings
 from deploy.lab.machine.hardware import Disk, Hardware, Nic, hostile, in_boot, nuc
 from deploy.lab.machine.installed_system import InstalledSystem
-from deploy.lab.machine.installer import Installer, find_iso, find_token, leaked_arguments
+from deploy.lab.machine.installer import Installer, find_iso, find_token, has_file, leaked_arguments
 from deploy.lab.machine.kernel_view import write_kernel_view, write_root_view
 from deploy.lab.machine.live_system import LiveSystem, Refused, find_settings
 from deploy.lab.machine.old_systems import OldSystems
@@ -317,13 +317,17 @@ class Machine:
         await self._moment(2)
         if faults.needs_argument and faults.needs_argument not in boots.kernel.arguments.split():
             await trio.sleep_forever()
+        if faults.loses_init and has_file(boots, "init"):
+            self._say("Kernel panic - not syncing: Attempted to kill init!")
+            await trio.sleep_forever()
         await self._hang_in("installer")
         find_iso(boots)
         if not {"proxmox-start-auto-installer", "proxauto"} & set(boots.kernel.arguments.split()):
             raise InstallerRefused("the graphical installer waits for input")
         installer = Installer(hardware=hardware, release=self.release, source_ip=self.ip, say=self._say)
         await relay.send_disks(hardware, self.boot_order.network_entries)
-        if faults.port_forwards_late:
+        waits_for_dhcp = has_file(boots, "provd/dhcp-timeout.sh")
+        if faults.port_forwards_late or (faults.spanning_tree and not waits_for_dhcp):
             raise AnswerNotFetched("io: Network is unreachable (os error 101)")
         order = await installer.fetch_order(
             f"{self.public_url}/api/boot/answer",

@@ -19,6 +19,7 @@ from provd.baremetal.images.package_files import package_files
 from provd.baremetal.images.signed_loaders import PACKAGES
 from provd.baremetal.live_system import cpio
 from provd.domain.errors import BadImage
+from provd.domain.text.untrusted_json import one_line
 
 log = logging.getLogger("provd.images")
 
@@ -31,6 +32,8 @@ It lacks firmware and some dependencies, but is used until provd has replaced it
 """
 OLD_DRIVERS = "drivers.img"
 """The driver archive of provd 0.3.0. It lacks modules for NVMe."""
+NO_DRIVERS = "no-drivers.txt"
+"""The file in an image's directory that says why it has no driver archive."""
 
 MODULE = re.compile(r"lib/modules/[^/]+/kernel/.+")
 MODULE_LIST = re.compile(r"lib/modules/[^/]+/modules\.(?:order|builtin)")
@@ -109,6 +112,17 @@ KERNEL_HEADER = 0x10300
 def find_drivers(directory: Path) -> Path | None:
     """Return the newest usable driver archive of the image in `directory`, or None if it has none."""
     return next(filter(Path.exists, (directory / DRIVERS, directory / PREVIOUS_DRIVERS)), None)
+
+
+def why_no_drivers(directory: Path) -> str:
+    """Return a clause on why the image in `directory` has no drivers for the live system. Empty if it has."""
+    if find_drivers(directory) is not None:
+        return ""
+    try:
+        reason = (directory / NO_DRIVERS).read_text(errors="replace")
+    except OSError:
+        reason = ""
+    return one_line(reason) or "provd has not extracted its drivers"
 
 
 def write_drivers(

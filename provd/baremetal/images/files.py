@@ -2,6 +2,7 @@
 
     NAME/{vmlinuz, initrd.img, proxmox.iso}    a complete image
     NAME/{shimx64.efi, grubx64.efi, drivers-3.img}   if the ISO has them
+    NAME/no-drivers.txt                        otherwise, why it has no drivers
     .import-NAME/                              a running or interrupted import
     .trash-…/                                  being deleted
     tools/                                     files of `tools.py`
@@ -26,7 +27,15 @@ from attrs import frozen
 
 from provd.baremetal.images import iso
 from provd.baremetal.images.disk import age, locked, open_source, require_free_space, sync
-from provd.baremetal.images.drivers import DRIVERS, OLD_DRIVERS, PREVIOUS_DRIVERS, write_drivers
+from provd.baremetal.images.drivers import (
+    DRIVERS,
+    NO_DRIVERS,
+    OLD_DRIVERS,
+    PREVIOUS_DRIVERS,
+    kernel_version,
+    why_no_drivers,
+    write_drivers,
+)
 from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL, LARGEST_ISO, FileStat, find
 from provd.baremetal.images.iso import ProxmoxIso, patched
 from provd.baremetal.images.iso9660 import IsoEntry, IsoVolume
@@ -164,7 +173,7 @@ class ImageFiles:
         return Prepared(iso=found, sha256=digest, prepared_sha256=prepared_digest)
 
     def add_drivers(self, directory: Path, source: Path, check: Callable[[], None]) -> None:
-        """Create the drivers for the live system from the ISO `source`, if it has them.
+        """Create the drivers for the live system from the ISO `source`, or record why it has none.
 
         `check` is called often, and can raise an exception to stop.
         """
@@ -172,20 +181,30 @@ class ImageFiles:
         try:
             with source.open("rb") as image, draft.open("wb") as target:
                 kernel = (directory / KERNEL).read_bytes()
-                complete = write_drivers(image, IsoVolume(image), kernel, target, check)
+                if not write_drivers(image, IsoVolume(image), kernel, target, check):
+                    raise BadImage(
+                        "the ISO has no package with the drivers of its kernel"
+                        if kernel_version(kernel)
+                        else "its kernel is not for x86-64"
+                    )
                 sync(target)
-            if complete:
-                draft.rename(directory / DRIVERS)
-                for name in (PREVIOUS_DRIVERS, OLD_DRIVERS):
-                    (directory / name).unlink(missing_ok=True)
-            else:
-                log.info(
-                    "%s has no drivers for the live system: its kernel package is missing", directory.name
-                )
+            draft.rename(directory / DRIVERS)
+            for name in (PREVIOUS_DRIVERS, OLD_DRIVERS, NO_DRIVERS):
+                (directory / name).unlink(missing_ok=True)
         except BadImage as exc:
             log.warning("%s has no drivers for the live system: %s", directory.name, exc)
+            (directory / NO_DRIVERS).write_text(str(exc))
         finally:
             draft.unlink(missing_ok=True)
+
+    def live_system_warning(self, name: str) -> str:
+        """Return sentences on why the image has no live system, and what that means. Empty if it has one."""
+        if not (reason := why_no_drivers(self.of(name))):
+            return ""
+        return (
+            f"{name} has no live system, because {reason}. It can install a host whose disk you name by its "
+            "serial number, but it cannot inspect, test or erase a machine."
+        )
 
     def publish(self, partial: Path, name: str) -> None:
         """Rename the import directory `partial` to the final directory of the image `name`.

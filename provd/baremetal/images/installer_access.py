@@ -9,9 +9,10 @@ import hmac
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.baremetal.images.composite_file import CompositeFile
+from provd.baremetal.images.drivers import why_no_drivers
 from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL, MERGED, installer_files
 from provd.baremetal.images.installer_mode import MODE_FILE_SIZE, TOKEN_SINCE, installer_of, version_of
 from provd.baremetal.images.iso import PLACEHOLDER
@@ -25,16 +26,18 @@ from provd.baremetal.images.live_file import (
 )
 from provd.baremetal.live_system.settings import settings_archive
 from provd.baremetal.live_system.system import LiveSystem
+from provd.baremetal.stuck_live_systems import StuckLiveSystems
 from provd.config.provisioning import Config
 from provd.domain.baremetal.processors import KERNEL_START, Processor, processor_of_kernel
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import BadImage, Invalid, NotFound
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.lifecycle import Boots
 from provd.domain.operations import Kind, Operation
-from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.provisioning.boot_mode import BootChoice, BootMode
 from provd.domain.text.secrets import Secret
 from provd.store import hosts, images, operations
-from provd.store.baremetal import inspections, wipes
+from provd.store.baremetal import disk_selections, inspections, rehearsals, wipes
 from provd.store.database import Db, now
 from provd.store.host_changes import AppState
 from provd.store.images import Image
@@ -68,6 +71,7 @@ class InstallerAccess:
         app_state: AppState,
         seal: Seal,
         mode_file: Callable[[Image, Secret], bytes],
+        stuck_live_systems: StuckLiveSystems,
         live_system: LiveSystem = NO_LIVE_SYSTEM,
     ) -> None:
         self._elsewhere = config.proxmox.installer_url
@@ -78,9 +82,7 @@ class InstallerAccess:
         self._app_state = app_state
         self._mode_file = mode_file
         self._seal = seal
-        self.stuck_live_systems: set[OperationId] = set()
-        """Operations whose machine requested the live system, which has not reached provd since, or gave up.
-        A restart of provd forgets them, which costs such a machine one more boot."""
+        self.stuck_live_systems = stuck_live_systems
 
     def base_url(self, operation: Operation) -> str:
         """Return the secret base URL of the operation's installer files.
@@ -91,11 +93,14 @@ class InstallerAccess:
         content_id = _content_id(image) if image is not None else "none"
         return f"{self._url}/{self._token(operation.id)}-{content_id}"
 
-    def boot_mode(self, image: Image | None) -> BootMode:
-        """Return how a rebuild with this image boots at first: live system, installer with relay, or plain.
+    def boot_mode(self, image: Image | None, choice: BootChoice = BootChoice.AUTO) -> BootMode:
+        """Return how this image boots on a machine whose live system has not got stuck.
 
-        It is plain without an image, or if machines download the installer from another server.
+        Unless the owner has chosen `original`, it is plain without an image, or if machines download the
+        installer from another server.
         """
+        if choice is BootChoice.ORIGINAL:
+            return BootMode.ORIGINAL
         if image is None or self._elsewhere:
             return BootMode.PLAIN
         directory = self._directory / image.name
@@ -114,8 +119,15 @@ class InstallerAccess:
             return None  # the check `image` reports it
 
     def boot_mode_of(self, operation: Operation) -> BootMode:
-        """Return how the operation's image boots at first: live system, installer with relay, or plain."""
-        return self.boot_mode(self._app_state.store.read(lambda db: _image_of(db, operation.id)))
+        """Return how the operation's image boots. A change of `boot_mode` since its start does not count."""
+        read = self._app_state.store.read
+        choice = read(lambda db: _choice_of(db, operation))
+        return self.boot_mode(read(lambda db: _image_of(db, operation.id)), choice)
+
+    def skips_live_system(self, host: Host, operation: Operation) -> bool:
+        """Whether the operation's next boot does without the live system, because that got stuck before."""
+        image = self._app_state.store.read(lambda db: _image_of(db, operation.id))
+        return image is not None and self.stuck_live_systems.is_skipped(host, image, operation.id)
 
     def find_live_image(self, db: Db) -> Image | None:
         """Return an image that can start the live system, preferably the default one, or None."""
@@ -124,10 +136,22 @@ class InstallerAccess:
             (image for image in known if can_start_live(self._directory / image.name, self.live_system)), None
         )
 
-    @property
-    def live_problem(self) -> str:
-        """What the operator has to do if no image can start the live system."""
-        return self.live_system.problem or "import an ISO of Proxmox VE"
+    def has_installer(self, db: Db) -> bool:
+        """Whether machines can get any installer, from an image or from another server."""
+        return bool(self._elsewhere or images.everything(db))
+
+    def live_problem(self, db: Db) -> str:
+        """Return why no image can start the live system, and what the operator has to do about it."""
+        if self.live_system.problem:
+            return self.live_system.problem
+        if (image := images.default(db) or next(iter(images.everything(db)), None)) is None:
+            return "import an ISO of Proxmox VE"
+        return f"{self._lack_of(image)}. Import another ISO of Proxmox VE"
+
+    def _lack_of(self, image: Image) -> str:
+        """Return a clause on why the image has no live system. Empty if it has one."""
+        reason = why_no_drivers(self._directory / image.name)
+        return reason and f"the image {image.name} has no live system, because {reason}"
 
     def live_task_of(self, host: Host) -> Operation | None:
         """Return the operation for which the host must boot the live system now, without an installation.
@@ -150,8 +174,8 @@ class InstallerAccess:
             (task for task, offer in offers.items() if offer is not None and offer.is_offered(now())), ""
         )
 
-    def test_problem(self) -> str:
-        """Return why machines cannot test their hardware before an installation. Empty if they can."""
+    def test_problem(self, image: Image | None) -> str:
+        """Return why machines cannot test their hardware before they install `image`. Empty if they can."""
         if self._elsewhere:
             return f"machines download their installer from {self._elsewhere} (proxmox.installer_url)"
         if self.live_system.problem:
@@ -159,7 +183,7 @@ class InstallerAccess:
         if missing := self.live_system.lacks("memtester", "smartctl"):
             names = " and ".join(missing)
             return f"{names} missing. Run `apt install memtester smartmontools`, and restart provd"
-        return ""
+        return self._lack_of(image) if image is not None else ""
 
     def live_token(self, operation_id: OperationId) -> Secret:
         """Return the token that authenticates the reports of the live system during this operation."""
@@ -168,8 +192,8 @@ class InstallerAccess:
     def find(self, token: str, name: str) -> Served | None:
         """Return the requested installer file, or None if the token is invalid or it is not offered now.
 
-        A request for the live system adds the operation to `stuck_live_systems`, and one for the ISO removes
-        it. Raises `BadImage` if the token is valid, but the files on disk are missing or damaged.
+        It tells `stuck_live_systems` about the request. Raises `BadImage` if the token is valid, but the
+        files on disk are missing or damaged.
         """
         token, _, content_id = token.rpartition("-")
         operation_id = self._verify_token(token)
@@ -179,13 +203,15 @@ class InstallerAccess:
         # A wrong id could put this image into a cache in place of another one.
         if offer is None or content_id != _content_id(offer.image):
             return None
-        if name == LIVE:
-            self.stuck_live_systems.add(operation_id)
-        elif name in (ISO, MERGED):
-            self.stuck_live_systems.discard(operation_id)
         file = self._file(offer, name)
         if file is None or (offer.task and name not in (KERNEL, LIVE)):
             return None
+        if name == LIVE:
+            self.stuck_live_systems.loads(offer.host, operation_id, offer.image)
+        elif name in (INITRD, MERGED):
+            self.stuck_live_systems.skips(offer.host, operation_id)
+        elif name == ISO:  # A live system has yet to start the installer.
+            self.stuck_live_systems.set_stuck(offer.host, True)
         return Served(name=name, file=file, host_id=offer.host.id, operation_id=operation_id)
 
     def has_iso_token(self, operation: Operation, authorization: str | None) -> bool:
@@ -221,15 +247,19 @@ class InstallerAccess:
     def _file(self, offer: "_Offer", name: str) -> CompositeFile | None:
         """Return the operation's boot file `name`, or None if there is no such file.
 
-        An initrd of the installer has the longer DHCP timeout and, unless the boot mode is plain, the relay.
+        An initrd of the installer has the longer DHCP timeout and the relay, as far as the boot mode allows.
         """
         # Not cached: three stat calls take 0.1 ms.
         files = self._files(offer)
-        if name == LIVE:
-            return self._live_file(offer, files[ISO])
-        if name not in (INITRD, MERGED):
+        if name not in (LIVE, INITRD, MERGED):
             return files.get(name)
-        if self.boot_mode(offer.image) is BootMode.PLAIN:
+        mode = self.boot_mode_of(offer.operation)
+        if name == LIVE:
+            return None if mode is BootMode.ORIGINAL else self._live_file(offer, files[ISO])
+        if mode is BootMode.ORIGINAL:
+            # An HTTP cache would also give it to machines in other modes, whose file has the same name.
+            return evolve(files[name], private=True)
+        if mode is BootMode.PLAIN:
             return with_dhcp_timeout(files[name])
         return with_relay(files[name], self.live_system, settings_archive(self._variables(offer), {}))
 
@@ -308,6 +338,15 @@ def _image_of(db: Db, operation_id: OperationId) -> Image | None:
     with suppress(NotFound):
         return images.get(db, image_id) if image_id is not None else None
     return None
+
+
+def _choice_of(db: Db, operation: Operation) -> BootChoice:
+    """Return the setting `boot_mode` with which the operation's checks have selected its disks."""
+    if operation.kind is Kind.REHEARSAL:
+        selection: DiskSelection | None = rehearsals.get(db, operation.id).disks
+    else:
+        selection = disk_selections.find(db, operation.id)
+    return BootChoice.ORIGINAL if selection is not None and selection.boots_original else BootChoice.AUTO
 
 
 def _content_id(image: Image) -> str:

@@ -23,7 +23,7 @@ from provd.baremetal.images.import_progress import ImportProgress
 from provd.baremetal.images.installer_files import ISO
 from provd.baremetal.images.tools import Tool, Tools, identify_file
 from provd.config.provisioning import Config
-from provd.domain.activity import Event, NewActivity
+from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import BadImage, Conflict, Invalid
 from provd.domain.provisioning.products import Product
 from provd.domain.text.wording import size
@@ -271,10 +271,13 @@ class ImageLibrary:
             image = images.get(change.db, image.id)
             about = f"{Product(image.product).label} {image.release}, {image.size >> 20} MiB"
             message = f"{by} imported {image.name} ({about})"
+            message += ", now the default image" if image.is_default else ""
+            lack = self.files.live_system_warning(image.name)
             change.note(
                 NewActivity(
                     event=Event.IMAGE_IMPORTED,
-                    message=message + (", now the default image" if image.is_default else ""),
+                    message=f"{message}. {lack}" if lack else message,
+                    level=Level.WARNING if lack else Level.INFO,
                 )
             )
 

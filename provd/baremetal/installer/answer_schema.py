@@ -176,7 +176,7 @@ class DiskSetup:
         if len(set(self.disks)) < len(self.disks):
             yield ("disk-list",), "names a disk twice"
         levels = install_plan.RAIDS[self.filesystem]
-        count = len(self.disks or self.filter or ()) or 1
+        count = len(self.disks or set((self.filter or {}).values())) or 1
         for name, options in (("zfs", self.zfs), ("btrfs", self.btrfs)):
             if options is not None and name != self.filesystem:
                 yield (name,), f"is not for {self.filesystem}"

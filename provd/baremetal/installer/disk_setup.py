@@ -21,6 +21,9 @@ PROPERTIES = ("ID_SERIAL_SHORT", "ID_SERIAL", "DEVLINKS", "ID_WWN_WITH_EXTENSION
 Those with the serial number come first: the WWN of an NVMe drive can change with the kernel.
 """
 
+MOST_UNSEEN_DISKS = 2
+"""How many disks a filter can select if provd knows only their serial numbers."""
+
 _UNCHANGED = re.compile(r"[A-Za-z0-9#+.:=@_-]+")
 """Characters that udev does not replace, and that are not special in a pattern."""
 
@@ -32,6 +35,10 @@ mark a link's end.
 Patterns = Mapping[str, str]
 
 
+class InexpressibleDisks(UnclearDisk):
+    """The disks are named by their serial numbers, but no filter matches exactly them."""
+
+
 def disk_selector(selection: DiskSelection) -> dict[str, object]:
     """Return the answer file's key that selects the disks to erase: preferably `filter`, else `disk-list`.
 
@@ -41,6 +48,8 @@ def disk_selector(selection: DiskSelection) -> dict[str, object]:
         raise UnclearDisk(selection.question)
     if pending := selection.pending:
         raise UnclearDisk(f"the live system has not erased {pending[0].described} yet. Reboot the machine")
+    if selection.boots_original:
+        return {"filter": _original_filter(selection)}
     if patterns := serial_filter(selection):
         return {"filter": patterns}
     if selection.current:
@@ -64,6 +73,22 @@ def serial_filter(selection: DiskSelection) -> Patterns:
         known = [_patterns_of_disk(disk, selection.latest.disks) for disk in selection.erased]
         return _combined([_single_filters(patterns) for patterns in known])
     return _combined([_filters_of_name(name) for name in selection.names])
+
+
+def _original_filter(selection: DiskSelection) -> Patterns:
+    """Return the filter for the boot mode `original`, in which provd never sees the disks of this boot.
+
+    Raises `UnclearDisk` unless each disk is named by a serial number that a filter can express.
+    """
+    if others := [name for name in selection.names if form_of(name) is not NameForm.SERIAL]:
+        raise UnclearDisk(f"the boot mode original needs the serial number of each disk, not “{others[0]}”")
+    if not selection.chosen and len(selection.names) == 1:
+        # A virtio disk has its serial number only in the second.
+        return dict.fromkeys(("ID_SERIAL_SHORT", "ID_SERIAL"), selection.names[0])
+    if not (patterns := serial_filter(selection)):
+        names = ", ".join(selection.names)
+        raise InexpressibleDisks(f"in the boot mode original, the answer file cannot select exactly {names}")
+    return patterns
 
 
 def _single_filters(patterns: Patterns) -> list[Patterns]:

@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 import trio
 from attrs import define, field
 
-from provd.baremetal.progress.timeline import MILESTONES, BootFacts, what_to_check
+from provd.baremetal.progress.timeline import MILESTONES, BootFacts, original_advice, what_to_check
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
 from provd.domain.disks.selection import DECISION_SECONDS
@@ -89,6 +89,7 @@ class HostDeadlines:
             own_images=not elsewhere,
             memory_mib=host.memory_mib,
             arguments=self._server_types.installer_arguments(host),
+            way_out=original_advice(host, self._server_types.boot_choice(host)),
         )
         return what_to_check(state, setting)
 

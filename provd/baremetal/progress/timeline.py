@@ -14,8 +14,9 @@ from attrs import frozen
 
 from provd.baremetal.installer import memory
 from provd.domain.baremetal.machine_contacts import Hop
-from provd.domain.hosts import Discovery
+from provd.domain.hosts import Discovery, Host
 from provd.domain.lifecycle import State
+from provd.domain.provisioning.boot_mode import BootChoice, edit_command
 
 # --- states ---------------------------------------------------------------------------------------
 
@@ -108,6 +109,8 @@ class BootFacts:
     memory_mib: int | None = None
     arguments: Sequence[str] = ()
     """The kernel arguments of the installer."""
+    way_out: str = ""
+    """What `original_advice` says about the host."""
 
 
 @frozen(kw_only=True)
@@ -134,12 +137,31 @@ OTHER_MAC = (
     "use another network card, or install from a USB stick"
 )
 NEXT_LOADER = "At the next boot, provd offers another loader if it has one: shim, or ipxe.efi"
-LOOPS = (
-    "boots the live system again and again. Its screen says why for 30 seconds. “got no address from DHCP”: "
-    "make the switch port an edge port. “found no network card”: the driver is missing, or the address "
-    f"differs. {OTHER_MAC}"
+SILENT_LIVE_SYSTEM = (
+    "“got no address from DHCP”: make the switch port an edge port. “found no network card”: the driver is "
+    f"missing, or the address differs. {OTHER_MAC}"
 )
+"""What the screen of a live system that cannot reach provd says, and what to do."""
+LOOPS = f"boots the live system again and again. Its screen says why for 30 seconds. {SILENT_LIVE_SYSTEM}"
 """The diagnosis for a machine whose live system ends before its task. Completes “The machine …”."""
+
+
+def original_advice(host: Host, choice: BootChoice) -> str:
+    """Return the sentence that names the boot mode `original`, without its full stop.
+
+    Empty if the host has that mode already, or is the machine of a test.
+    """
+    if choice is BootChoice.ORIGINAL or host.is_test:
+        return ""
+    return (
+        "If the kernel panics or the live system keeps failing, use Proxmox's own way to boot: once the "
+        f"operation has ended, run {edit_command(host.hostname, BootChoice.ORIGINAL)}, and install again"
+    )
+
+
+def _with_way_out(diagnosis: str, setting: BootFacts) -> str:
+    """Add the advice about the boot mode `original`, unless another server has the installer."""
+    return f"{diagnosis}. {setting.way_out}" if setting.way_out and setting.own_images else diagnosis
 
 
 def _no_loader(setting: BootFacts) -> str:
@@ -214,26 +236,30 @@ def _no_initrd(setting: BootFacts) -> str:
 
 def _no_download(setting: BootFacts) -> str:
     """Return the diagnosis for a machine that loaded the live system, but did not continue."""
-    return (
+    diagnosis = (
         "loaded the live system, but it did not continue. Usual causes: no driver for the network card, "
         "or the link came up slowly: make the switch port an edge port. Reboot the machine: the next time, "
         "a rebuild without hardware test starts the installer directly. "
         f"Another cause: {_hanging_kernel(setting)}"
     )
+    return _with_way_out(diagnosis, setting)
 
 
 def _no_answer(setting: BootFacts) -> str:
     """Return the diagnosis for a machine whose installer did not request its answer file."""
-    return (
+    diagnosis = (
         "loaded the installer, but the installer did not request its answer file. "
         f"Usual causes: {_installer_causes(setting)}. It has touched no disk"
     )
+    return _with_way_out(diagnosis, setting)
 
 
 def what_to_check(state: State, setting: BootFacts) -> str:
     """Return the advice for a host that has stayed in `state` for too long."""
     check = MILESTONES[state].check
-    return f"{check} Usual causes: {_installer_causes(setting)}." if state is State.PXE_BOOTED else check
+    if state is not State.PXE_BOOTED:
+        return check
+    return _with_way_out(f"{check} Usual causes: {_installer_causes(setting)}", setting) + "."
 
 
 def _installer_causes(setting: BootFacts) -> str:

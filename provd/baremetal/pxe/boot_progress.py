@@ -17,13 +17,21 @@ from datetime import datetime, timedelta
 import trio
 from attrs import Factory, define, evolve, frozen
 
-from provd.baremetal.progress.timeline import LOOPS, BootFacts, ExpectedContact, expected_after
+from provd.baremetal.progress.timeline import (
+    LOOPS,
+    BootFacts,
+    ExpectedContact,
+    expected_after,
+    original_advice,
+)
 from provd.baremetal.pxe.discovered_machines import DiscoveredMachines
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import StoreUnavailable
 from provd.domain.hosts import Discovery, Host, HostId, Mac, OperationId
 from provd.domain.lifecycle import Boots
+from provd.domain.operations import Kind
+from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.text.untrusted_json import one_line
 from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections
@@ -55,6 +63,8 @@ FIRST_HOPS = frozenset({Hop.DISCOVER, Hop.BOOT_SERVER, Hop.SHIM, Hop.LOADER, Hop
 
 REPORTED_ELSEWHERE = frozenset({Hop.SCRIPT, Hop.ANSWER, Hop.REPORT, Hop.PHONE_HOME})
 """The steps that change the host's state. The code that changes it logs them in the same transaction."""
+
+_ONLY_ERASE = (Kind.WIPE, Kind.DECOMMISSION)
 
 ORDER = {hop: place for place, hop in enumerate(Hop)}
 
@@ -188,6 +198,7 @@ class BootTracker:
         pxe: bool = True,
         downloading: Callable[[HostId], bool] = lambda host_id: False,
         kernel_arguments: Callable[[Host], tuple[str, ...]] = lambda host: (),
+        boot_choice: Callable[[Host], BootChoice] = lambda host: BootChoice.AUTO,
     ) -> None:
         """`own_images`: provd serves kernel, initrd and ISO. `pxe`: it answers DHCP and TFTP.
 
@@ -206,6 +217,7 @@ class BootTracker:
         self._installer_url = installer_url
         self._own_images = own_images
         self._kernel_arguments = kernel_arguments
+        self._boot_choice = boot_choice
         self._downloading = downloading
         self._stopped, self.stopped = trio.open_memory_channel[Host](MACHINES)
         """Hosts whose boot did not go on, while the installer is offered."""
@@ -360,10 +372,11 @@ class BootTracker:
         machine.live_boots = machine.live_boots + 1 if machine.live_operation == operation.id else 1
         machine.live_operation = operation.id
         if machine.live_boots == LOOP_BOOTS:
+            way_out = "" if operation.kind in _ONLY_ERASE else self._setting(host).way_out
             self._app_state.note_soon(
                 NewActivity(
                     event=Event.BOOT_MISSING_HOP,
-                    message=f"the machine {LOOPS}",
+                    message=". ".join(filter(None, [f"the machine {LOOPS}", way_out])),
                     level=Level.WARNING,
                     host_id=host.id,
                 )
@@ -386,6 +399,7 @@ class BootTracker:
             loader=host.options.loader,
             memory_mib=host.memory_mib,
             arguments=self._kernel_arguments(host),
+            way_out=original_advice(host, self._boot_choice(host)),
         )
 
     # --- logging ---

@@ -8,6 +8,7 @@ import trio
 from attrs import evolve, field, frozen
 
 from provd.domain.baremetal.boot_loaders import LoaderRecord
+from provd.domain.baremetal.live_attempt import LiveAttempt
 from provd.domain.baremetal.machine_contacts import BootContact
 from provd.domain.errors import StoreUnavailable
 from provd.domain.hosts import Host, HostId, Mac
@@ -41,6 +42,10 @@ class LoaderRecords:
     def set_secure_boot(self, host: Host, is_on: bool) -> None:
         """Record the state of Secure Boot that the host's running system reports."""
         self._put(host, self.of(host).with_secure_boot(is_on))
+
+    def set_live_attempt(self, host: Host, attempt: LiveAttempt | None) -> None:
+        """Record how the machine's last boot of the live system has gone."""
+        self._put(host, evolve(self.of(host), live_attempt=attempt))
 
     def _put(self, host: Host, record: LoaderRecord) -> None:
         if record != self.of(host):

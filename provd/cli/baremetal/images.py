@@ -37,6 +37,11 @@ def _installed_here(image: views.ImageView) -> str:
     return "wrong result" if image.get("refuted_by") else "not yet"
 
 
+def _warn_of_no_live_system(image: views.ImageView) -> None:
+    if warning := image.get("live_system_warning"):
+        click.secho(warning, fg="yellow", err=True)
+
+
 @image.command("list")
 @output_option
 @click.pass_obj
@@ -69,6 +74,8 @@ def list_images(client: Client, output: str) -> None:
             for tool in found["tools"]
         ]
         print_table(("tool", "kind", "size", "imported"), tools, none="")
+    for image in found["images"]:
+        _warn_of_no_live_system(image)
     for problem in found["problems"]:
         click.echo(problem, err=True)
 
@@ -130,11 +137,11 @@ def download(
     job = client.post("/api/images/downloads", wanted, returns=views.JobView)
     click.echo(f"Downloading {job['subject']}", err=True)
     job = finish_job(client, job["id"], "Downloading")
-    is_default = (
-        job["image"] and client.get(f"/api/images/{job['image']}", returns=views.ImageView)["is_default"]
-    )
-    role = " as the default" if is_default else ""
+    imported = client.get(f"/api/images/{job['image']}", returns=views.ImageView) if job["image"] else None
+    role = " as the default" if imported and imported["is_default"] else ""
     click.echo(f"{job['tool'] or job['image']} matches its SHA-256 and is imported{role}")
+    if imported is not None:
+        _warn_of_no_live_system(imported)
 
 
 @image.command("import")
@@ -167,6 +174,7 @@ def import_image(
         if make_default:
             imported = client.post(f"/api/images/{imported['name']}/default", returns=views.ImageView)
     click.echo(f"Imported {imported['name']}{' as the default' if imported['is_default'] else ''}")
+    _warn_of_no_live_system(imported)
     if not sha256:
         click.echo(
             f"SHA-256 {imported['sha256']}. Compare it with the one on the Proxmox download page", err=True

@@ -87,10 +87,10 @@ async def _images(library: ImageLibrary, request: list[str]) -> object:
     """Handle a request to list images, or to verify, remove or make one the default, as the API would."""
     match request:
         case ["GET"]:
-            images = [image_view(image) for image in library.everything()]
+            images = [image_view(library, image) for image in library.everything()]
             return {"images": images, "tools": all_tools(library.tools), "problems": library.problems()}
         case ["POST", name, "default"]:
-            return image_view(await library.set_default(name, BY))
+            return image_view(library, await library.set_default(name, BY))
         case ["POST", name, "verify"]:
             await library.verify(name, BY)
             return {"id": 0}

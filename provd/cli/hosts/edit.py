@@ -8,6 +8,13 @@ from provd.cli import views
 from provd.cli.client import Client, Json
 from provd.cli.errors import WrongUse
 from provd.cli.output import host_argument, output_option, print_json
+from provd.domain.provisioning.boot_mode import BootChoice
+
+boot_mode_option = click.option(
+    "--boot-mode",
+    type=click.Choice([choice.value for choice in BootChoice]),
+    help="With original, it boots Proxmox's unchanged installer, and needs --disk with a serial number.",
+)
 
 
 @click.command()
@@ -26,6 +33,7 @@ from provd.cli.output import host_argument, output_option, print_json
     metavar="DISK",
     help="Install on this disk. Repeat it for each disk of a RAID. default: those of its type.",
 )
+@boot_mode_option
 @output_option
 @click.pass_obj
 def edit(
@@ -39,13 +47,14 @@ def edit(
     gateway: str | None,
     dns: str | None,
     disks: tuple[str, ...],
+    boot_mode: str | None,
     output: str,
 ) -> None:
-    """Change the name, type, address or disks of a host.
+    """Change the name, type, address, disks or boot mode of a host.
 
     Nothing changes on the machine until its next installation.
     """
-    body = _given(hostname=name, mac=mac, server_type=server_type, serial=serial)
+    body = _given(hostname=name, mac=mac, server_type=server_type, serial=serial, boot_mode=boot_mode)
     if disks:
         body["disks"] = [] if disks == ("default",) else list(disks)
     if cidr is not None and cidr.lower() == "dhcp":

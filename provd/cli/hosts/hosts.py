@@ -7,6 +7,7 @@ import click
 from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.errors import Failed
+from provd.cli.hosts.edit import boot_mode_option
 from provd.cli.operations import cancel_operation, finish, idle_host
 from provd.cli.output import (
     age,
@@ -25,6 +26,7 @@ from provd.cli.output import (
 from provd.cli.provisioning.new_machine import only_server_type
 from provd.cli.tree.grouped_help import HOST_JOBS, SectionedGroup
 from provd.cli.words import attention_word, guest_label, kind_of, styled_health, styled_state
+from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.products import Product
 from provd.domain.text.wording import size
 
@@ -182,6 +184,14 @@ def hardware(client: Client, host: str, output: str) -> None:
     type=click.Choice(["join", "none"]),
     help="With none, it stays standalone and gets no vote. Default: it joins your cluster.",
 )
+@click.option(
+    "--disk",
+    "disks",
+    multiple=True,
+    metavar="DISK",
+    help="Install on this disk. Repeat it for each disk of a RAID. Default: those of its type.",
+)
+@boot_mode_option
 @output_option
 @click.pass_obj
 def add(
@@ -192,6 +202,8 @@ def add(
     product: str | None,
     serial: str | None,
     cluster: str | None,
+    disks: tuple[str, ...],
+    boot_mode: str | None,
     output: str,
 ) -> None:
     """Register a machine by MAC address, without booting it.
@@ -200,14 +212,18 @@ def add(
     """
     server_type = server_type or only_server_type(client)
     body: Json = {"mac": mac, "server_type": server_type, "hostname": name, "serial": serial}
-    body["options"] = chosen_fields({"product": product, "cluster": cluster})
+    body["options"] = chosen_fields(
+        {"product": product, "cluster": cluster, "disks": list(disks), "boot_mode": boot_mode}
+    )
     added = client.post(
         "/api/hosts", {key: value for key, value in body.items() if value}, returns=views.HostView
     )
     if output == "json":
         print_json(added)
     else:
-        click.echo(f"Registered {added['hostname']}. To install it: provd host install {added['hostname']}")
+        # `install` inspects the machine, and then asks for the disks.
+        command = "rebuild" if disks or boot_mode == BootChoice.ORIGINAL else "install"
+        click.echo(f"Registered {added['hostname']}. To install it: provd host {command} {added['hostname']}")
 
 
 @host.command()

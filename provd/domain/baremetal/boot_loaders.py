@@ -5,6 +5,7 @@ from typing import Self
 
 from attrs import evolve, frozen
 
+from provd.domain.baremetal.live_attempt import LiveAttempt
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 
 # shim loads GRUB by this name, from its own directory.
@@ -28,6 +29,7 @@ class LoaderRecord:
     """The loaders that have not fetched a boot script since their last download, oldest first."""
     working_build: str = ""
     """The build of iPXE that has last fetched a boot script."""
+    live_attempt: LiveAttempt | None = None
 
     @property
     def description(self) -> str:

@@ -78,6 +78,8 @@ class DiskSelection:
     chosen_from: DiskList = DiskList()
     expects_list: bool = False
     """The checks have promised that provd sees the disks before the installer gets its answer file."""
+    boots_original: bool = False
+    """The checks have shown the boot mode `original`, in which only serial numbers can select disks."""
     only_blank: bool = False
     """The names are from before a change of hardware, so an operator has to select a disk with data."""
     takes_blank: bool = False
@@ -111,13 +113,18 @@ class DiskSelection:
 
     @classmethod
     def shown(
-        cls, names: Sequence[str], known: Sequence[Disk] | None, *, expects_list: bool = False
+        cls,
+        names: Sequence[str],
+        known: Sequence[Disk] | None,
+        *,
+        expects_list: bool = False,
+        boots_original: bool = False,
     ) -> "DiskSelection":
         """Create a selection with the disks that `names` mean among those known before the rebuild.
 
         If that is unclear, no disk is chosen yet.
         """
-        selection = cls(names=tuple(names), expects_list=expects_list)
+        selection = cls(names=tuple(names), expects_list=expects_list, boots_original=boots_original)
         with suppress(UnclearDisk):
             disks = tuple(known or ())
             return evolve(selection, chosen=resolve(names, disks), chosen_from=DiskList(disks))

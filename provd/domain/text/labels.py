@@ -1,6 +1,7 @@
 """The words that pages and commands use for the states, checks and saved files of the API."""
 
 from provd.domain.lifecycle import State
+from provd.domain.provisioning.boot_mode import BootChoice
 
 STATES: dict[str, str] = {
     State.PXE_READY: "waiting for boot",
@@ -11,6 +12,12 @@ STATES: dict[str, str] = {
     "well": "healthy",
 }
 """The labels for the states of hosts, and for the health of nodes."""
+
+BOOT_MODES = (
+    (BootChoice.AUTO.value, "Auto: with provd's live system"),
+    (BootChoice.ORIGINAL.value, "Original: needs the disk's serial number"),
+)
+"""The values of the setting `boot_mode`, with their labels."""
 
 CHECKS = {
     "leftovers": "unfinished",

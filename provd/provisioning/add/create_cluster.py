@@ -65,6 +65,8 @@ class ClusterCreator:
                     f"{host.hostname} has the option `cluster: none`. Remove it, or leave this host out",
                     "hosts",
                 )
+            if request.test_minutes:
+                self.rebuilds.require_test(host.id)
         collect = self.rebuilds.preflight.collect
         all_facts = [await collect(host_id, new_cluster=request.name) for host_id in request.hosts]
         return [(run_checks(facts), facts) for facts in all_facts]

@@ -6,7 +6,6 @@ from typing import Annotated
 import trio
 from attrs import evolve, frozen
 
-from provd.baremetal.images.installer_access import InstallerAccess
 from provd.baremetal.installer.plan import make_plan
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
@@ -21,6 +20,7 @@ from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, OperationId, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
+from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.install_plan import parse_filesystem, parse_raid
 from provd.domain.provisioning.root_system import Proposal, RootSystem, propose
 from provd.host_os.config_backup.read.read_node import SystemReader
@@ -35,6 +35,7 @@ from provd.provisioning.add.install_choices import (
 from provd.provisioning.add.network_proposal import NetworkProposal, propose_network
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
+from provd.provisioning.needs_live_system import LiveImages, without_inspection
 from provd.provisioning.preflight.checks.membership import other_node
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import run_checks
@@ -97,7 +98,7 @@ class MachineAdder:
     app_state: AppState
     registry: HostRegistry
     operations: Operations
-    installer_access: InstallerAccess
+    live_images: LiveImages
     rebuilds: RebuildStarter
     creator: ClusterCreator
     systems: SystemReader
@@ -109,10 +110,15 @@ class MachineAdder:
         """
         if all(sighting.mac != mac for sighting in self.app_state.store.read(hosts.sightings)):
             raise NotFound(f"no machine {mac} was discovered: boot it from the network, or register it")
-        if self.app_state.store.read(self.installer_access.find_live_image) is None:
-            raise Conflict(f"no machine can boot the live system yet: {self.installer_access.live_problem}")
         seen = [sighting for sighting in self.app_state.store.read(hosts.sightings) if sighting.mac == mac]
         wanted = HostDefinition(mac=mac, server_type=choose_server_type(self.server_types, server_type))
+        instead = without_inspection(str(mac), registration=f"--type {wanted.server_type}")
+        if self.server_types.current[wanted.server_type].boot_mode is BootChoice.ORIGINAL:
+            raise Conflict(
+                f"the server type {wanted.server_type} has the boot mode original, which has no live system",
+                advice=[instead],
+            )
+        self.app_state.store.read(lambda db: self.live_images.require_any(db, instead))
         host = await self.registry.register(wanted, by)
         try:
             return await self.inspect(host.id, by)

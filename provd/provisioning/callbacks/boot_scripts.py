@@ -91,7 +91,7 @@ class BootScripts:
         return scripts.installer_script(
             hostname=known.hostname,
             base_url=offer.base_url,
-            form=self._form(offer.operation, version),
+            form=self._form(known, offer.operation, version),
             arguments=arguments,
             local_boot=local_boot,
         )
@@ -116,7 +116,7 @@ class BootScripts:
         return grub.installer_script(
             hostname=known.hostname,
             base_url=offer.base_url,
-            live=self._starts_live(offer.operation),
+            live=self._starts_live(known, offer.operation),
             arguments=arguments,
         )
 
@@ -150,15 +150,15 @@ class BootScripts:
         elsewhere = self._config.proxmox.installer_url
         return _Offer(operation, elsewhere or self._installer_access.base_url(operation), live_only=False)
 
-    def _form(self, operation: Operation, version: IpxeVersion | None) -> scripts.InitrdForm:
+    def _form(self, host: Host, operation: Operation, version: IpxeVersion | None) -> scripts.InitrdForm:
         """Choose how the iPXE script loads the installer: via the live system, or in a form iPXE supports."""
         if self._config.proxmox.installer_url:
             return (
                 scripts.InitrdForm.SEPARATE
             )  # other web servers have only the three files of Proxmox's tool
-        return scripts.InitrdForm.LIVE if self._starts_live(operation) else scripts.form_for(version)
+        return scripts.InitrdForm.LIVE if self._starts_live(host, operation) else scripts.form_for(version)
 
-    def _starts_live(self, operation: Operation) -> bool:
+    def _starts_live(self, host: Host, operation: Operation) -> bool:
         """Whether the installer is started through the live system, and not directly by the boot loader.
 
         After a live system got stuck, the boot loader downloads the ISO itself, which is logged. If that
@@ -168,10 +168,12 @@ class BootScripts:
             return False
         if operation.test_minutes:
             return True
-        if operation.id in self._installer_access.stuck_live_systems:
+        if self._installer_access.boot_mode_of(operation) is not BootMode.LIVE:
+            return False
+        if self._installer_access.skips_live_system(host, operation):
             self._note_direct_boot(operation)
             return False
-        return self._installer_access.boot_mode_of(operation) is BootMode.LIVE
+        return True
 
     def _note_direct_boot(self, operation: Operation) -> None:
         """Log a rate-limited warning that this boot skips the live system, which got stuck before."""
@@ -179,8 +181,8 @@ class BootScripts:
             self._app_state.note_soon(
                 NewActivity(
                     event=Event.BOOT_DIRECT,
-                    message="the live system did not download the installer, so this boot starts the "
-                    "installer directly. The live system may have no driver for the network card",
+                    message="the live system did not reach the installer at its last attempt, so this boot "
+                    "starts the installer directly. The live system may have no driver for the network card",
                     level=Level.WARNING,
                     host_id=operation.host_id,
                 )

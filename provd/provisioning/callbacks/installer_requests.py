@@ -147,6 +147,7 @@ class InstallerRequests:
             reason = f"the request came from the network card {sender}, which is not in {host.hostname}"
             self._log_refusal(host, f"{address} requested an answer file", reason)
             raise MachineRefused(reason)
+        self._installer_access.stuck_live_systems.set_stuck(host, False)
         if active.operation.kind is Kind.REHEARSAL:
             if self._app_state.offers_installer(host):
                 await self.rehearsals.asked(active, machine)

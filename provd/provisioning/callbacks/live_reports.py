@@ -69,7 +69,9 @@ class LiveReports:
         """
         if kind == HARDWARE:
             inspections = InspectionReports(self.app_state, self.installer_access, self.wipe_reports)
-            return await inspections.report(host_id, token, body, address)
+            order = await inspections.report(host_id, token, body, address)
+            self.installer_access.stuck_live_systems.set_stuck(self.app_state.host(host_id), False)
+            return order
         if kind == NO_ANSWER:
             if self._is_withdrawn(host_id, token):
                 return "reboot\n"
@@ -77,6 +79,7 @@ class LiveReports:
             return "wait\n"
         token_of = self.installer_access.live_token
         active = authenticated_host(self.app_state, host_id, token, lambda operation: token_of(operation.id))
+        self.installer_access.stuck_live_systems.set_stuck(active.host, kind == LiveReport.GAVE_UP)
         if self.app_state.store.read(lambda db: wipes.find(db, active.operation.id)) is not None:
             return await self.wipe_reports.report(active, kind, body, address)
         if kind == INSTALLER_LOG:
@@ -91,10 +94,6 @@ class LiveReports:
         ):
             raise MachineRefused(f"{sender} is no network card of {active.host.hostname}")
         self.app_state.last_contact_at[host_id] = trio.current_time()
-        if kind == LiveReport.GAVE_UP:
-            self.installer_access.stuck_live_systems.add(active.operation.id)
-        else:
-            self.installer_access.stuck_live_systems.discard(active.operation.id)
         is_rehearsal = active.operation.kind is Kind.REHEARSAL
         if is_rehearsal and kind == LiveReport.INSPECTION:
             await self.rehearsals.inspected(active, body)

@@ -6,6 +6,7 @@ from typing import Annotated
 from attrs import evolve, frozen
 
 from provd.baremetal.installer.plan import make_plan
+from provd.baremetal.stuck_live_systems import StuckLiveSystems
 from provd.config.fields import Disk
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
@@ -16,6 +17,7 @@ from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, Mac, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, kind_words
+from provd.domain.provisioning.boot_mode import BootChoice
 from provd.provisioning.preflight import address_conflicts
 from provd.proxmox.access import ClusterAccess
 from provd.store import hosts, operations, unfinished_steps
@@ -42,6 +44,8 @@ class HostEdit:
     """Remove the static address."""
     disks: tuple[Disk, ...] | None = None
     """The disks to install on. An empty list: those of the server type."""
+    boot_mode: BootChoice | None = None
+    """How it boots the installer. provd also forgets that the live system got stuck on it."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -50,6 +54,7 @@ class HostEditor:
     server_types: ServerTypes
     access: ClusterAccess
     app_state: AppState
+    stuck_live_systems: StuckLiveSystems
 
     async def edit(self, host_id: HostId, wanted: HostEdit, by: str) -> Host:
         """Validate and save the requested changes to a host, all or none, and return the host.
@@ -77,7 +82,10 @@ class HostEditor:
             change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
             return hosts.get(db, host_id)
 
-        return await self.app_state.change(write)
+        host = await self.app_state.change(write)
+        if wanted.boot_mode is not None:
+            self.stuck_live_systems.forget(host)
+        return host
 
     def _check(self, db: Db, old: Host, new: Host) -> None:
         """Raise `Invalid` if the edited host would clash with another machine or could not be installed.
@@ -145,7 +153,8 @@ def _edited(host: Host, wanted: HostEdit) -> Host:
         raise Invalid("choose either DHCP or a static address", "address")
     address = None if wanted.dhcp else (wanted.address or host.options.address)
     disks = host.options.disks if wanted.disks is None else (wanted.disks or None)
-    options = evolve(host.options, address=address, disks=disks)
+    boot_mode = wanted.boot_mode or host.options.boot_mode
+    options = evolve(host.options, address=address, disks=disks, boot_mode=boot_mode)
     return evolve(
         host,
         hostname=wanted.hostname or host.hostname,
@@ -171,6 +180,7 @@ def _described(host: Host) -> dict[str, str]:
         "server type": host.server_type,
         "address": f"{address.cidr} via {address.gateway} (DNS {address.dns})" if address else "from DHCP",
         "disks": ", ".join(host.options.disks or ["default"]),
+        "boot mode": host.options.boot_mode or "default",
     }
 
 

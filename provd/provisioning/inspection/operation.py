@@ -2,20 +2,19 @@
 
 import trio
 
-from provd.baremetal.power.control import BY_HAND
 from provd.baremetal.progress.deadlines import HostDeadlines
-from provd.baremetal.progress.timeline import MILESTONES
 from provd.baremetal.protection import Protection
 from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.inspection import Inspection
-from provd.domain.errors import Conflict, DeadlinePassed
+from provd.domain.errors import DeadlinePassed
 from provd.domain.hosts import Host
-from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, OperationOptions
+from provd.domain.provisioning.boot_mode import BootChoice, edit_command
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step
+from provd.provisioning.needs_live_system import no_report, without_inspection
 from provd.provisioning.wipe.disks import DiskWipe, check_idle_and_unprotected
 from provd.store import operations
 from provd.store.baremetal import inspections
@@ -28,13 +27,10 @@ def _start(
 ) -> None:
     """Begin an inspection: choose the image of the live system, and let the machine boot it.
 
-    Raises `Conflict` if the host is busy or protected, or if there is no image.
+    Raises `Conflict` if the host is busy or protected, or cannot boot the live system.
     """
     check_idle_and_unprotected(host, services[Protection])
-    installer_access = services[DiskWipe].installer_access
-    image = installer_access.find_live_image(change.db)
-    if image is None:
-        raise Conflict(f"no machine can boot the live system: {installer_access.live_problem}")
+    image = services[DiskWipe].live_images.require(change.db, host, without_inspection(host.hostname))
     operations.set_image(change.db, operation.id, image.id)
     _offer(services, change, host, operation)
     message = f"inspection started by {operation.started_by}"
@@ -67,10 +63,10 @@ async def _wait_for_report(context: Context) -> str:
                 machine = await app_state.found(host.id, lambda db: inspections.get(db, operation.id).machine)
                 nursery.cancel_scope.cancel()
     if machine is None:
-        raise DeadlinePassed(
-            f"The machine did not boot the live system by {inspection.offered_until:%Y-%m-%d %H:%M} UTC.",
-            advice=[MILESTONES[State.PXE_READY].check, f"Then inspect it again, and {BY_HAND}."],
-        )
+        reason = await no_report(app_state, operation.id, inspection.offered_until)
+        original = edit_command(host.hostname, BootChoice.ORIGINAL)
+        ways = [without_inspection(host.hostname), f"If the installer does not start either, run {original}."]
+        raise DeadlinePassed(reason.cause, advice=[*reason.advice, *ways])
     return machine.described
 
 

@@ -24,7 +24,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import Host, HostId
-from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.provisioning.boot_mode import BootChoice, BootMode
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.host_os.profile.apply import HostProfiles
@@ -93,7 +93,8 @@ class Preflight:
     _restoration: RestorationReader
     _node_machines: NodeMachines
     _reader: NodeReader
-    _boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN
+    _boot_mode: Callable[[Image | None, BootChoice], BootMode] = lambda image, choice: BootMode.PLAIN
+    _is_live_stuck: Callable[[Host, Image], bool] = lambda host, image: False
     _image_processor: Callable[[Image | None], Processor | None] = lambda image: None
     _unknown_systems: UnknownSystems | None = None
     _refusal: Callable[[], str] = str
@@ -258,6 +259,8 @@ class Preflight:
         image = images.default(db, product)
         installer_url = self._config.proxmox.installer_url
         release = image.release if image else None
+        boot_mode = self._boot_mode(image, self._server_types.boot_choice(host))
+        is_live_stuck = boot_mode is BootMode.LIVE and image is not None and self._is_live_stuck(host, image)
         report = hardware.get(db, host_id)
         credentials = self._access.credentials
         return RebuildFacts(
@@ -288,7 +291,8 @@ class Preflight:
                 image=ExternalInstaller(installer_url) if installer_url else release,
                 image_is_new=not installer_url and image is not None and image.proven_by is None,
                 image_refuted_by=image.refuted_by if image is not None and not installer_url else None,
-                boot_mode=self._boot_mode(image),
+                boot_mode=BootMode.RELAY if is_live_stuck else boot_mode,
+                is_live_stuck=is_live_stuck,
                 image_processor=self._image_processor(image),
                 public_url=self._config.server.public_url,
             ),

@@ -184,6 +184,8 @@ class InstallerFacts:
     """The ID of the test installation in which the image gave a wrong result."""
     image_processor: Processor | None = None
     boot_mode: BootMode = BootMode.PLAIN
+    is_live_stuck: bool = False
+    """Whether it boots without the live system only because that got stuck on this machine."""
     public_url: str
     """Where the installer sends its report."""
 

@@ -140,8 +140,9 @@ class RebuildFacts(StopFacts):
         if self.choices.is_move:
             return DiskSelection(names=(), chosen=tuple(disk for disk in self.disks or () if disk.system))
         names = self.plan.disks if isinstance(self.plan, InstallPlan) else ()
+        mode = self.installer.boot_mode
         return DiskSelection.shown(
-            names, self.disks, expects_list=self.installer.boot_mode is not BootMode.PLAIN
+            names, self.disks, expects_list=mode.has_relay, boots_original=mode is BootMode.ORIGINAL
         )
 
     @property

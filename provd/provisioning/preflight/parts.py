@@ -36,6 +36,7 @@ def build_preflight(
         last_guests=connection.last_guests,
         stop_facts_reader=cluster.gate.reader,
         boot_mode=baremetal.installer_access.boot_mode,
+        is_live_stuck=baremetal.installer_access.stuck_live_systems.is_skipped,
         image_processor=baremetal.installer_access.processor,
         access=proxmox.access,
         protection=baremetal.protection,

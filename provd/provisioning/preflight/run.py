@@ -17,6 +17,7 @@ from provd.provisioning.manual_install.checks import check_target
 from provd.provisioning.manual_install.sheet.offer import with_usb_stick
 from provd.provisioning.preflight.checks import (
     boot,
+    boot_mode,
     ceph,
     cluster,
     disks,
@@ -81,6 +82,7 @@ CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (
     image.download,
     installation.network_boot,
     installation.boot_evidence,
+    boot_mode.boot_mode,
     secure_boot.secure_boot,
     installation.boot_entry,
     installation.boot_servers,
@@ -125,6 +127,7 @@ INSTALLING = frozenset(
         cluster.release,
         installation.network_boot,
         installation.boot_evidence,
+        boot_mode.boot_mode,
         installation.memory_size,
         installation.answer,
         installation.power,

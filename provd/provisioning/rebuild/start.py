@@ -6,7 +6,6 @@ from typing import Annotated
 from attrs import evolve, frozen
 from cattrs import override
 
-from provd.baremetal.images.installer_access import InstallerAccess
 from provd.cluster.final_backup.plan import BackupPlan
 from provd.cluster.ok_to_stop.replication import jobs_of
 from provd.domain.checks import Result
@@ -28,6 +27,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.domain.updates.rollout import NodeOptions, Rollout, RolloutNode
 from provd.operations.runner import Operations
+from provd.provisioning.needs_live_system import LiveImages
 from provd.provisioning.preflight.checks.ceph import runs_ceph
 from provd.provisioning.preflight.checks.installation import accepted_boot_doubts
 from provd.provisioning.preflight.checks.network import kept_address
@@ -92,7 +92,7 @@ class RebuildStarter:
     preflight: Preflight
     passwords: ClusterPasswords
     operations: Operations
-    installer_access: InstallerAccess
+    live_images: LiveImages
 
     async def check(self, host_id: HostId, request: RebuildRequest) -> tuple[PreflightReport, RebuildFacts]:
         """Run the preflight checks of a rebuild without starting it, and return the report and the facts.
@@ -101,8 +101,8 @@ class RebuildStarter:
         """
         if not 0 <= request.test_minutes <= LONGEST_TEST_MINUTES:
             raise Invalid(f"must be between 0 and {LONGEST_TEST_MINUTES}", "test_minutes")
-        if request.test_minutes and (problem := self.installer_access.test_problem()):
-            raise Conflict(f"provd cannot test the hardware: {problem}")
+        if request.test_minutes:
+            self.require_test(host_id)
         if self.app_state.store.read(lambda db: move.of(db, host_id)) is not None:
             name = self.app_state.host(host_id).hostname
             raise Conflict(f"{name} is being moved, and keeps its old disk. See `provd host move {name}`")
@@ -125,6 +125,11 @@ class RebuildStarter:
             choices=evolve(facts.choices, accept_untested=request.accept_untested),
         )
         return run_checks(facts), facts
+
+    def require_test(self, host_id: HostId) -> None:
+        """Raise `Conflict` unless the host can test its hardware before the installation."""
+        host = self.app_state.host(host_id)
+        self.app_state.store.read(lambda db: self.live_images.require_test(db, host))
 
     async def start(
         self, host_id: HostId, request: RebuildRequest, by: str, rollout_node: RolloutNode | None = None

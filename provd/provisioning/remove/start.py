@@ -20,6 +20,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Guests, Kind, Operation, OperationOptions, Safeguards
 from provd.domain.text.secrets import Secret
 from provd.operations.runner import Operations
+from provd.provisioning.needs_live_system import LiveImages
 from provd.provisioning.preflight.checks.membership import other_node
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.wipe.disks import known_disks
@@ -41,6 +42,7 @@ class DecommissionStarter:
     _passwords: ClusterPasswords
     _operations: Operations
     _preflight: Preflight
+    _live_images: LiveImages
     _drain: bool = field(kw_only=True)
 
     async def is_node(self, host: Host) -> bool:
@@ -78,6 +80,8 @@ class DecommissionStarter:
         _check_machine(host, await self._preflight.recognize(host, survey, password), wipe=wipe)
         options = OperationOptions(cluster_node=node, drain=self._drain)
         if wipe:
+            instead = "Or remove it without erasing its disks."
+            self._app_state.store.read(lambda db: self._live_images.require(db, host, instead))
             disks = self._app_state.store.read(lambda db: known_disks(db, host.id))
             options = WipeOptions(cluster_node=node, drain=self._drain, disks=disks)
         if survey is None or node is None:

@@ -11,6 +11,7 @@ from attrs import evolve, frozen
 from provd.baremetal.images.installer_access import InstallerAccess
 from provd.baremetal.images.installer_mode import installer_of
 from provd.baremetal.installer import memory
+from provd.baremetal.installer.disk_setup import MOST_UNSEEN_DISKS
 from provd.baremetal.installer.plan import plan_or_reason
 from provd.baremetal.pxe.boot_servers import NetworkBoot
 from provd.cluster.ok_to_stop.unavailable import Away, without
@@ -24,6 +25,7 @@ from provd.domain.errors import ClusterFailed, Conflict, Invalid
 from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.hosts import Host, HostOptions, Membership
 from provd.domain.operations import Kind
+from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.disk_options import DEFAULT_BTRFS, DEFAULT_ZFS, BtrfsOptions, ZfsOptions
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.layout import Layout
@@ -137,11 +139,13 @@ class SelftestChecks:
             vlan=request.vlan,
         )
         placement = best_placement([candidates[node.name] for node in chosen], needs)
+        choice = self.server_types.boot_choice(host)
         checks = [
             *read(_other_tests),
             *await self._check_unknown_machines(),
             layout_check,
             *self._check_installer(image, plan, model),
+            *_check_boot_mode(model, choice),
             *placement.checks,
         ]
         if placement.place is None or any(check.blocks for check in checks):
@@ -155,7 +159,7 @@ class SelftestChecks:
             image=image.name if image else self.config.proxmox.installer_url,
             keep_minutes=request.keep_minutes,
         )
-        return CheckedSelftest(checks=checks, order=_order(test, plan))
+        return CheckedSelftest(checks=checks, order=_order(test, plan, choice))
 
     async def _nodes(self) -> Sequence[Node] | Check:
         """Return the cluster's nodes sorted by name, or else a blocking check that says why there are none.
@@ -362,7 +366,17 @@ def _other_tests(db: Db) -> list[Check]:
     return [warning("other test", " ".join(remaining))] if remaining else []
 
 
-def _order(test: Selftest, plan: InstallPlan) -> SelftestOrder:
+def _check_boot_mode(model: Model, choice: BootChoice) -> list[Check]:
+    """Return a check about the boot mode `original`, if the test imitates a host that has it."""
+    if choice is not BootChoice.ORIGINAL:
+        return []
+    if model.disks > MOST_UNSEEN_DISKS:
+        message = f"In the boot mode original, provd cannot select {model.disks} disks that it has not seen."
+        return [impossible("boot mode", message, advice="Test the installation of another host.")]
+    return [ok("boot mode", f"The machine boots Proxmox's unchanged installer, like {model.name}.")]
+
+
+def _order(test: Selftest, plan: InstallPlan, choice: BootChoice) -> SelftestOrder:
     """Build the order for a test: the host options and layout of its virtual machine, copied from `plan`.
 
     Address, NIC and sizes belong to the real machine, so they are left out.
@@ -373,6 +387,7 @@ def _order(test: Selftest, plan: InstallPlan) -> SelftestOrder:
         test=test,
         options=HostOptions(
             product=plan.product,
+            boot_mode=choice,
             cluster=Membership.NONE,
             filesystem=plan.filesystem,
             raid=plan.raid,

@@ -13,7 +13,7 @@ from provd.domain.errors import Conflict, Reason
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, Outcome
-from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.provisioning.boot_mode import BootChoice, BootMode
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.provisioning.rebuild.operation import REBUILD
@@ -62,9 +62,13 @@ def _start(
     hosts.set_layout(db, host.id, options.order.layout)
     machine = Identity(uuid=test.vm.uuid, serials=(test.vm.serial,))
     identities.put(db, host.id, HostIdentity(known=machine, confirmed=True))
-    expects_list = services[DiskWipe].installer_access.boot_mode(image) is not BootMode.PLAIN
-    names = test.vm.system_disks(test.model.disks)
-    disk_selections.put(db, operation.id, DiskSelection(names=names, expects_list=expects_list))
+    mode = services[DiskWipe].installer_access.boot_mode(image, host.options.boot_mode or BootChoice.AUTO)
+    selection = DiskSelection(
+        names=test.vm.system_disks(test.model.disks),
+        expects_list=mode.has_relay,
+        boots_original=mode is BootMode.ORIGINAL,
+    )
+    disk_selections.put(db, operation.id, selection)
     services.keys.create(change, operation)
     message = f"test installation of {test.image} for {test.model.name} started by {operation.started_by}"
     change.note(NewActivity(event=Event.SELFTEST_STARTED, message=message, host_id=host.id))

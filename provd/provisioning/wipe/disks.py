@@ -11,17 +11,16 @@ import trio
 from attrs import evolve, frozen
 
 from provd.baremetal.images.installer_access import InstallerAccess
-from provd.baremetal.power.control import BY_HAND
 from provd.baremetal.progress.deadlines import HostDeadlines
-from provd.baremetal.progress.timeline import MILESTONES
 from provd.baremetal.protection import Protection
 from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.domain.baremetal.wipe import DiskState, Wipe, WipedDisk, without_shared_names
 from provd.domain.errors import Conflict, DeadlinePassed, WipeFailed
 from provd.domain.hosts import Host, HostId
-from provd.domain.lifecycle import SETTLED, State
+from provd.domain.lifecycle import SETTLED
 from provd.domain.operations import Operation
 from provd.domain.text.wording import duration
+from provd.provisioning.needs_live_system import LiveImages, no_report
 from provd.provisioning.wipe.options import WipeOptions
 from provd.proxmox.context import OperationContext
 from provd.store import operations
@@ -45,16 +44,14 @@ class DiskWipe:
     network_start: NetworkStart
     deadlines: HostDeadlines
     installer_access: InstallerAccess
+    live_images: LiveImages
 
     def prepare(self, change: Change, host: Host, operation: Operation, options: WipeOptions) -> None:
         """Store the live system's image and the selected disks for a new wipe, and forget any pending rejoin.
 
-        Raises `Conflict` if there is no image for the live system.
+        Raises `Conflict` if the host cannot boot the live system.
         """
-        image = self.installer_access.find_live_image(change.db)
-        if image is None:
-            raise Conflict(f"no machine can boot the live system: {self.installer_access.live_problem}")
-        operations.set_image(change.db, operation.id, image.id)
+        operations.set_image(change.db, operation.id, self.live_images.require(change.db, host).id)
         wipes.put(change.db, operation.id, Wipe(disks=options.disks))
         rejoins.forget(change.db, host.id)
 
@@ -90,11 +87,8 @@ class DiskWipe:
                 await self.app_state.found(host.id, lambda db: wipes.get(db, context.operation.id).machine)
                 nursery.cancel_scope.cancel()
             return
-        raise DeadlinePassed(
-            f"The machine did not boot the live system by {wipe.offered_until:%Y-%m-%d %H:%M} UTC. "
-            "No disk was changed.",
-            advice=[MILESTONES[State.PXE_READY].check, f"Then start it again, and {BY_HAND}."],
-        )
+        reason = await no_report(self.app_state, context.operation.id, wipe.offered_until)
+        raise DeadlinePassed(f"{reason.cause} No disk was changed.", advice=reason.advice)
 
     async def decide(self, context: OperationContext) -> None:
         """Wait until the machine was told to erase its disks, which can need a decision of the operator.

@@ -4,7 +4,6 @@ from collections.abc import Collection
 
 from attrs import evolve, frozen
 
-from provd.baremetal.images.installer_access import InstallerAccess
 from provd.baremetal.protection import Protection
 from provd.cluster.ok_to_stop import protected_volumes
 from provd.cluster.ok_to_stop.guests import with_last_guests
@@ -21,6 +20,7 @@ from provd.domain.operations import Kind, Operation
 from provd.domain.text.secrets import Secret
 from provd.domain.text.wording import capitalized
 from provd.operations.runner import Operations
+from provd.provisioning.needs_live_system import LiveImages
 from provd.provisioning.preflight.checks.membership import other_node
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.run import PreflightReport
@@ -51,7 +51,7 @@ class WipeStarter:
     protection: Protection
     preflight: Preflight
     operations: Operations
-    installer_access: InstallerAccess
+    live_images: LiveImages
 
     async def check(
         self, host_id: HostId, password: Secret | None = None
@@ -70,7 +70,7 @@ class WipeStarter:
             host.hostname, lookup.survey, self.app_state.store.read(Away.read)
         )
         kept = filter(None, [protected_volumes.erased(copies)])
-        checks = (self._check_free(host), self._check_live_system(), cluster, *kept, _check_disks(disks))
+        checks = (self._check_free(host), self._check_live_system(host), cluster, *kept, _check_disks(disks))
         report = PreflightReport(
             host_id=host.id, hostname=host.hostname, at=now(), checks=checks, participle="erased"
         )
@@ -125,14 +125,13 @@ class WipeStarter:
             return impossible("protection", f"{reason}.", advice=advice if host.protected else "")
         return ok("protection", f"{host.hostname} is not protected, and provd does not run on it.")
 
-    def _check_live_system(self) -> Check:
-        """Return a check that blocks the wipe if there is no image for the live system."""
-        if self.app_state.store.read(self.installer_access.find_live_image) is None:
-            return impossible(
-                "live system",
-                "No machine can boot the live system, which erases the disks.",
-                advice=f"{capitalized(self.installer_access.live_problem)}.",
-            )
+    def _check_live_system(self, host: Host) -> Check:
+        """Return a check that blocks the wipe if the host cannot boot the live system."""
+        try:
+            self.app_state.store.read(lambda db: self.live_images.require(db, host))
+        except Conflict as exc:
+            message = "The machine cannot boot the live system, which erases the disks."
+            return impossible("live system", message, advice=f"{capitalized(str(exc))}.")
         return ok("live system", "The machine can boot the live system, which erases the disks.")
 
 

@@ -28,6 +28,7 @@ from provd.domain.text.wording import capitalized, duration, listed
 from provd.host_os.restore import network
 from provd.provisioning.preflight.checks import installation, reachability
 from provd.provisioning.preflight.checks.ceph import packages
+from provd.provisioning.preflight.checks.disks import unfit_for_original
 from provd.provisioning.preflight.run import PreflightReport, run_checks
 from provd.proxmox.read.node.risks import Risks
 from provd.recovery.replace import guest_checks
@@ -35,6 +36,7 @@ from provd.recovery.replace.facts import ReplacementFacts
 from provd.recovery.replace.lost_settings import as_sentence
 
 QUORUM = "quorum"
+_BY_SERIAL = "Name the new system disk by its serial number."
 
 _RUNNING_NODE = frozenset({"disks", "settings", protected_volumes.NAME})
 """The checks of a rebuild that need a running node."""
@@ -347,7 +349,9 @@ def disks(facts: ReplacementFacts) -> Check | None:
         return None
     if not named and not selection.expects_list:
         message = "provd cannot inspect the machine, so it could erase a data disk."
-        return impossible("disks", message, advice="Name the new system disk by its serial number.")
+        return impossible("disks", message, advice=_BY_SERIAL)
+    if selection.boots_original and (unfit := unfit_for_original(facts.name, selection, _BY_SERIAL)):
+        return unfit
     if not named:
         return ok("disks", _blank_disks(selection, facts.new_disks))
     if data := [
@@ -364,7 +368,7 @@ def disks(facts: ReplacementFacts) -> Check | None:
         message = (
             f"After a change of disks, a kernel name can mean {listed([disk.detailed for disk in data])}."
         )
-        return blocked("disks", message, advice="Name the new system disk by its serial number.")
+        return blocked("disks", message, advice=_BY_SERIAL)
     try:
         chosen = resolve(named, facts.new_disks) if facts.new_disks is not None else ()
     except UnclearDisk as exc:

@@ -203,6 +203,7 @@ class ReplacementFacts:
         return DiskSelection(
             names=shown.names,
             expects_list=shown.expects_list,
+            boots_original=shown.boots_original,
             only_blank=True,
             takes_blank=not any(disk.system and disk.usb for disk in self.old_disks),
             spared=self._spared(),

@@ -29,6 +29,7 @@ from provd.domain.checks import (
     unknown,
     warning,
 )
+from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.products import Product
 from provd.domain.text.wording import capitalized, duration
 from provd.monitoring.health.overdue import vital_check
@@ -188,6 +189,11 @@ def image(parts: Parts) -> Check:
     files = parts.baremetal.image_jobs.library.files
     if problems := [problem for product in sorted(products) if (problem := files.problem(defaults[product]))]:
         return blocked("Image", " ".join(problems), advice=IMPORT_AGAIN)
+    access = parts.baremetal.installer_access
+    lacking = [image for image in defaults.values() if access.boot_mode(image) is BootMode.RELAY]
+    if lacking and parts.store.read(access.find_live_image) is None:
+        advice = "Import another ISO, or see “Without an inspection” in `provd manual add-machine`."
+        return warning("Image", files.live_system_warning(lacking[0].name), advice=advice)
     return ok("Image", f"Rebuilds install {', '.join(sorted(image.name for image in defaults.values()))}.")
 
 

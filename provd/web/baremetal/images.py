@@ -14,6 +14,7 @@ from quart import Blueprint, Response, g, request
 from provd.baremetal.images.files import parse_name, parse_sha256
 from provd.baremetal.images.installer_mode import installer_of
 from provd.baremetal.images.jobs import ImageJob, ImageJobs, JobKind, JobState
+from provd.baremetal.images.library import ImageLibrary
 from provd.baremetal.images.tools import ToolKind, Tools
 from provd.baremetal.images.uploads import LARGEST_CHUNK, Upload, WrongOffset
 from provd.baremetal.installer.memory import memory_needed
@@ -73,6 +74,8 @@ class ImageView(TypedDict):
     """The last operation that has installed it successfully. null: there is none."""
     refuted_by: int | None
     """The test installation that has found a wrong result. Only a test that passes clears it."""
+    live_system_warning: str
+    """Why it has no live system, and what that means. Empty if it has one."""
 
 
 class JobView(TypedDict):
@@ -166,7 +169,7 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
     @endpoint
     async def show_image(name: str) -> ImageView:
         """Show an image."""
-        return image_view(library.named(name))
+        return image_view(library, library.named(name))
 
     @images.delete("/api/images/<name>")
     @endpoint
@@ -184,7 +187,7 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
     @endpoint
     async def set_default_image(name: str) -> ImageView:
         """Make an image the default for its product."""
-        return image_view(await library.set_default(name, g.actor))
+        return image_view(library, await library.set_default(name, g.actor))
 
     @images.post("/api/images/<name>/verify")
     @endpoint
@@ -293,7 +296,7 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
 
 def all_images(jobs: ImageJobs) -> list[ImageView]:
     """Return the imported installer images as JSON."""
-    return [image_view(image) for image in jobs.library.everything()]
+    return [image_view(jobs.library, image) for image in jobs.library.everything()]
 
 
 def all_tools(tools: Tools) -> list[ToolView]:
@@ -309,7 +312,7 @@ def all_uploads(jobs: ImageJobs) -> list[UploadView]:
     return [upload_view(upload) for upload in jobs.uploads.everything()]
 
 
-def image_view(image: Image) -> ImageView:
+def image_view(library: ImageLibrary, image: Image) -> ImageView:
     """Return an installer image as JSON, with the memory that a machine needs to boot it."""
     return {
         "id": image.id,
@@ -323,6 +326,7 @@ def image_view(image: Image) -> ImageView:
         "memory_needed_mib": memory_needed(installer_of(image)),
         "proven_by": image.proven_by,
         "refuted_by": image.refuted_by,
+        "live_system_warning": library.files.live_system_warning(image.name),
     }
 
 

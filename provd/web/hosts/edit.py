@@ -17,7 +17,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.post("/api/hosts/<id:host_id>/edit")
     @endpoint
     async def edit_host(host_id: HostId, body: HostEdit) -> HostView:
-        """Change the name, MAC address, type, address or disks of an idle host.
+        """Change the name, MAC address, type, address, disks or boot mode of an idle host.
 
         Nothing changes on the machine before its next rebuild. A cluster node cannot be renamed.
         """
@@ -26,6 +26,7 @@ def blueprint(parts: Parts) -> Blueprint:
             server_types=parts.server_types,
             access=parts.proxmox.access,
             app_state=parts.app_state,
+            stuck_live_systems=parts.baremetal.installer_access.stuck_live_systems,
         )
         if body.hostname is not None or body.mac is not None:
             await parts.proxmox.node_machines.refresh()

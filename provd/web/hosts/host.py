@@ -12,9 +12,11 @@ from provd.domain.failures import NoPlan
 from provd.domain.hosts import Discovery, Host, HostId, LocalBoot
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Kind, Operation
+from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.restore import Restore
+from provd.domain.text.labels import BOOT_MODES
 from provd.domain.text.wording import ending
 from provd.parts import Parts
 from provd.provisioning.progress.last_attempt import last_attempt
@@ -88,6 +90,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         is_reason = any(note in reason.message for reason in late.reasons)
         system = running_system(parts, host)
         outage = outage_of(parts, host, facts.running)
+        boot_choice = parts.server_types.boot_choice(host)
         return page.draw(
             **rebuild_dialog(parts, host),
             machines=undecided_machines(parts, host.id),
@@ -111,7 +114,10 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             if (reached := read(lambda db: rehearsals.installer_reached_at(db, host)))
             else None,
             system=system,
-            can_inspect=read(parts.baremetal.installer_access.find_live_image) is not None,
+            can_inspect=boot_choice is BootChoice.AUTO
+            and read(parts.baremetal.installer_access.find_live_image) is not None,
+            boot_mode=boot_choice,
+            boot_modes=BOOT_MODES,
             can_drain=parts.proxmox.access.credentials.key is not None,
             blocked=blocked_actions(facts),
             type_name=f"{server_type.display_name} ({server_type.key})" if server_type else host.server_type,

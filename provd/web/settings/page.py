@@ -1,6 +1,6 @@
 """The page Settings."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, Literal, get_args, get_origin
 
 import attrs
@@ -15,16 +15,18 @@ from provd.domain.provisioning.install_plan import KEYBOARDS, RAIDS
 from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.timezones import TIMEZONES
 from provd.domain.text.input_parser import is_list
+from provd.domain.text.labels import BOOT_MODES
 from provd.monitoring.notifications.heartbeat import HEARTBEAT
 from provd.parts import Parts
 from provd.web.monitoring.notifications import targets_view
 from provd.web.rendering import Pages
 from provd.web.settings.views import settings_view
 
-CHOICES: Mapping[str, list[str]] = {
+CHOICES: Mapping[str, Sequence[str | tuple[str, str]]] = {
     "keyboard": sorted(KEYBOARDS),
     "timezone": sorted(TIMEZONES),
     "filesystem": list(RAIDS),
+    "boot_mode": BOOT_MODES,
     "raid": sorted({level for levels in RAIDS.values() for level in levels}),
     "unknown": list(Unknown),
     "events": list(Topic),

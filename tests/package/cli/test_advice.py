@@ -94,6 +94,7 @@ NEVER_ADVISED = {
 """The commands that run the code, but never get to the advice."""
 
 OTHER_PROGRAMS = {"--users", "--steps", "--downloads", "--build", "--upgrade", "--arch", "--rng0", "--cacert"}
+OTHER_PROGRAMS |= {"--url", "--cert-fingerprint"}
 """Flags of pveum, the benchmarks, Docker, pip, pct, qm and curl."""
 
 

@@ -34,17 +34,11 @@ async def test_an_installer_from_another_server_boots_directly(world: World) -> 
     assert Event.BOOT_LIVE_SYSTEM not in await install(world, world.machine())
 
 
-@pytest.mark.parametrize("loader", ["ipxe", "grub"])
-async def test_live_system_and_direct_boot_take_turns(world: World, loader: str) -> None:
-    """A request for the script alone changes nothing."""
+async def test_no_cache_keeps_an_initrd(world: World) -> None:
     await world.start()
     host = await world.register(world.machine())
     await world.rebuild(host)
     [base] = re.findall(r"set base (\S+)", (await world.request_script(host["mac"])).text)
-    for download, live_is_next in (("vmlinuz", True), ("live.img", False), ("proxmox.iso", True)):
-        (await world.client.get(f"{base}/{download}")).raise_for_status()
-        script = await world.client.get(f"/{loader}/{host['mac']}")
-        assert ("live.img" in script.text) is live_is_next
     for name in ("live.img", "initrd.img", "installer.img"):
         start = await world.client.get(f"{base}/{name}", headers={"Range": "bytes=0-3"})
         assert start.headers["Cache-Control"] == "no-store"

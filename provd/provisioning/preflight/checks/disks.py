@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 
 from attrs import evolve
 
-from provd.baremetal.installer.disk_setup import disk_selector
+from provd.baremetal.installer.disk_setup import InexpressibleDisks, disk_selector
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.disks.names import NameForm, form_of, is_emmc_or_sd
@@ -19,7 +19,7 @@ from provd.domain.disks.resolution import (
 )
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.failures import NoPlan
-from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.provisioning.boot_mode import BootChoice, BootMode, edit_command
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import capitalized, listed
 from provd.provisioning.preflight.checks.boot import new_system
@@ -42,14 +42,18 @@ def disks(facts: RebuildFacts) -> Check | None:
     evidence = f"{facts.name} has not reported its disks yet"
     if known is not None:
         evidence = f"reported disks: {_listed(known) or 'none'}"
-    return evolve(_unselectable(selection) or _check_selection(facts, plan, selection), evidence=evidence)
+    return evolve(
+        _unselectable(facts, selection) or _check_selection(facts, plan, selection), evidence=evidence
+    )
 
 
-def _unselectable(selection: DiskSelection) -> Check | None:
+def _unselectable(facts: RebuildFacts, selection: DiskSelection) -> Check | None:
     """Return a blocking check if the answer file cannot select exactly these disks, and else None.
 
     It does not apply if provd gets a list of the disks when the machine boots.
     """
+    if selection.boots_original:
+        return original_disks(facts)
     try:
         if not selection.expects_list:
             disk_selector(selection)
@@ -57,6 +61,45 @@ def _unselectable(selection: DiskSelection) -> Check | None:
         advice = "Let provd serve the installer itself, so that it can inspect the machine."
         return impossible("disks", f"{capitalized(str(exc))}.", advice=advice)
     return None
+
+
+def original_disks(facts: RebuildFacts) -> Check | None:
+    """Block the boot mode `original` unless serial numbers select the disks. None in any other mode."""
+    selection = facts.disk_selection
+    if not selection.boots_original or isinstance(facts.plan, NoPlan):
+        return None
+    return unfit_for_original(facts.host.hostname, selection, _name_serials(facts, selection))
+
+
+def unfit_for_original(hostname: str, selection: DiskSelection, by_serial: str) -> Check | None:
+    """Return a blocking check if the boot mode `original` cannot select these disks, and else None.
+
+    `by_serial` is the advice on how to name them by their serial numbers.
+    """
+    try:
+        disk_selector(selection)
+    except UnclearDisk as exc:
+        advice = _leave_original(hostname) if isinstance(exc, InexpressibleDisks) else by_serial
+        return impossible("disks", f"{capitalized(str(exc))}.", advice=advice)
+    return None
+
+
+def _leave_original(hostname: str) -> str:
+    return f"Install on another disk, or let provd inspect them: {edit_command(hostname, BootChoice.AUTO)}."
+
+
+def _name_serials(facts: RebuildFacts, selection: DiskSelection) -> str:
+    """Return the advice with the command that names the disks, and with the system's serial numbers if known.
+
+    It never proposes another disk, because a kernel name or a rule may mean that only by chance.
+    """
+    serials = [stable_name(disk, selection.latest.disks) if disk.system else "" for disk in selection.chosen]
+    values = " --disk ".join(serial or "SERIAL" for serial in serials or [""] * len(selection.names))
+    name = facts.host.hostname
+    advice = f"Run `provd host edit {name} --disk {values}`."
+    if serials and all(serials):
+        return advice
+    return f"{advice} A disk without a serial number needs {edit_command(name, BootChoice.AUTO)}."
 
 
 def _check_selection(facts: RebuildFacts, plan: InstallPlan, selection: DiskSelection) -> Check:
@@ -69,13 +112,17 @@ def _check_selection(facts: RebuildFacts, plan: InstallPlan, selection: DiskSele
     try:
         check_usable(plan.disks)
         if known is None or (has_rule and not all(disk.size for disk in known)):
-            advice = "" if selection.expects_list else _how_to_select(facts)
+            advice = "" if selection.expects_list or selection.boots_original else _how_to_select(facts)
             return warning("disks", _unverified_message(facts, selection), advice=advice)
         erased = resolve(plan.disks, known)
     except UnusableDisk as exc:
         advice = _needs_ssd(facts) or f"Select another disk. {_how_to_select(facts)}"
         return impossible("disks", f"{capitalized(str(exc))}.", advice=advice)
     except UnclearDisk as exc:
+        if selection.boots_original and not isinstance(exc, MissingDisk):
+            # The installer would take the first disk that matches.
+            advice = _leave_original(facts.host.hostname)
+            return impossible("disks", f"{capitalized(str(exc))}.", advice=advice)
         outdated = isinstance(exc, MissingDisk) and not facts.contents
         return blocked(
             "disks",

@@ -64,6 +64,25 @@ def test_a_damaged_package(tmp_path: Path) -> None:
         drivers_in(iso_with(tmp_path / "iso", package(CARD, b"a module").replace(b"\xfd7zXZ", b"wrong")))
 
 
+@pytest.mark.parametrize(
+    ("kernel", "version", "reason"),
+    [(KERNEL, "6.8.4-2-pve", "no package with the drivers"), (b"MZ", VERSION, "not for x86-64")],
+)
+def test_an_image_without_drivers_says_why_until_it_has_them(tmp_path, kernel, version, reason) -> None:
+    files = ImageFiles(tmp_path)
+    directory = files.of("pve")
+    directory.mkdir()
+    assert "has not extracted its drivers" in files.live_system_warning("pve")
+    (directory / "vmlinuz").write_bytes(kernel)
+    files.add_drivers(
+        directory, iso_with(tmp_path / "bad", package(CARD, b"a module"), version), lambda: None
+    )
+    assert reason in files.live_system_warning("pve")
+    (directory / "vmlinuz").write_bytes(KERNEL)
+    files.add_drivers(directory, iso_with(tmp_path / "good", package(CARD, b"a module")), lambda: None)
+    assert files.live_system_warning("pve") == ""
+
+
 def test_follows_hard_and_soft_dependencies(tmp_path: Path) -> None:
     below = f"./lib/modules/{VERSION}/kernel/drivers"
     modules = {

@@ -16,6 +16,8 @@ from hypothesis import strategies as st
 from provd.baremetal.images.downloads import Downloads
 from provd.baremetal.images.installer_access import InstallerAccess, Served
 from provd.baremetal.images.installer_mode import MODE_FILE_SIZE
+from provd.baremetal.pxe.loader_records import LoaderRecords
+from provd.baremetal.stuck_live_systems import StuckLiveSystems
 from provd.config.provisioning import Config, load_config
 from provd.domain.errors import BadImage, Invalid, Reason
 from provd.domain.hosts import Host, HostOptions, Mac
@@ -104,12 +106,17 @@ class World:
         return self.installer_access.find(self.token(operation), name)
 
 
+def access_of(config, store, *, seal=SEAL, mode_file=mode_file) -> InstallerAccess:
+    stuck = StuckLiveSystems(store, LoaderRecords(store))
+    return InstallerAccess(config, AppState(store, ChangeSignal()), seal, mode_file, stuck)
+
+
 @pytest.fixture
 def house(tmp_path: Path) -> Iterator[World]:
     (tmp_path / "provisioning.yaml").write_text((EXAMPLES / "provisioning.yaml").read_text())
     config = load_config(tmp_path / "provisioning.yaml", {"STATE_DIRECTORY": str(tmp_path / "state")})
     with open_store(tmp_path / "provd.db") as store:
-        yield World(config, store, InstallerAccess(config, AppState(store, ChangeSignal()), SEAL, mode_file))
+        yield World(config, store, access_of(config, store))
 
 
 def first_bytes(served: Served | None) -> bytes:
@@ -148,7 +155,7 @@ def test_each_operation_has_its_own_stable_url(house: World) -> None:
     _, two = house.armed(2, image)
     assert house.token(one) == house.token(one)
     assert house.token(one).partition("-")[2] != house.token(two).partition("-")[2]
-    other = InstallerAccess(house.config, AppState(house.store, ChangeSignal()), Seal(bytes(32)), mode_file)
+    other = access_of(house.config, house.store, seal=Seal(bytes(32)))
     assert other.base_url(one) != house.installer_access.base_url(one)
     assert other.find(house.token(one), "vmlinuz") is None
 
@@ -217,7 +224,7 @@ def test_reports_a_damaged_image_only_for_a_valid_url(house: World) -> None:
         raise Invalid("the address is too long")
 
     _, operation = house.armed(2, house.image("pve-8"))
-    installer_access = InstallerAccess(house.config, AppState(house.store, ChangeSignal()), SEAL, unfit)
+    installer_access = access_of(house.config, house.store, mode_file=unfit)
     with pytest.raises(BadImage, match=r"pve-8.* the address is too long"):
         installer_access.find(house.token(operation), "vmlinuz")
 
@@ -254,7 +261,7 @@ class NoStore:
 def test_invalid_tokens_do_not_query_the_database(token: str) -> None:
     """Any token that this daemon did not create returns None."""
     app_state = AppState(NoStore(), ChangeSignal())  # type: ignore[arg-type]
-    assert InstallerAccess(EXAMPLE, app_state, SEAL, mode_file).find(token, "vmlinuz") is None
+    assert access_of(EXAMPLE, app_state.store).find(token, "vmlinuz") is None
 
 
 # --- through an HTTP cache ---

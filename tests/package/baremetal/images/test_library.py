@@ -111,7 +111,7 @@ async def test_a_complete_import(library: ImageLibrary, iso: Path) -> None:
     assert image.size == iso.stat().st_size
     assert image.is_default
     assert library.everything() == [image]
-    assert there(library) == {"vmlinuz", "initrd.img", "proxmox.iso"}
+    assert there(library) == {"vmlinuz", "initrd.img", "proxmox.iso", "no-drivers.txt"}
     directory = library.directory / NAME
     assert (directory / "vmlinuz").read_bytes() == KERNEL
     assert (directory / "initrd.img").read_bytes() == INITRD
@@ -268,7 +268,7 @@ async def test_reports_and_replaces_an_unlisted_directory(library: ImageLibrary,
         f"{directory} is not a listed image. Import it again or delete the directory"
     ]
     await library.import_iso(iso, by="anna")
-    assert there(library) == {"vmlinuz", "initrd.img", "proxmox.iso"}
+    assert there(library) == {"vmlinuz", "initrd.img", "proxmox.iso", "no-drivers.txt"}
     assert library.problems() == []
 
 

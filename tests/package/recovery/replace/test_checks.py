@@ -193,6 +193,13 @@ def test_without_an_inspection_a_kernel_name_must_not_fit_a_data_disk(name, bloc
     assert checks.disks(named(name, boot_mode=BootMode.PLAIN)).blocks == blocks
 
 
+@pytest.mark.parametrize(("name", "blocks"), [("/dev/vda", True), ("smallest ssd", True), ("NEW1234", False)])
+def test_the_boot_mode_original_needs_the_serial_number_of_the_new_disk(name, blocks):
+    facts = named(name, boot_mode=BootMode.ORIGINAL)
+    assert checks.disks(facts).final == blocks
+    assert facts.disk_selection.boots_original
+
+
 @pytest.mark.parametrize(
     ("system", "guests"), [(evolve(SYSTEM, serial=""), ()), (SYSTEM, NoAnswer("no response"))]
 )

@@ -419,7 +419,7 @@ async def test_boot_options(parts: Parts) -> None:
     )
     page = Page(await html(parts, f"/hosts/{host.id}"))
     chosen = [attributes["value"] for _, attributes in page.elements if "selected" in attributes]
-    assert chosen == ["compute", "boot-server", "", ""]  # and the default power driver
+    assert chosen == ["compute", "auto", "boot-server", "", ""]  # and the default power driver
     refused = await client.patch(path, json={"options": {"loader": "../etc/passwd"}})
     assert refused.status_code == 422
     assert (await refused.get_json())["field"] == "options.loader"

@@ -1,0 +1,53 @@
+"""Which disks the boot mode `original` accepts of a machine that provd knows."""
+
+import pytest
+from attrs import evolve
+
+from package.provisioning.preflight.rebuild_facts import GOOD, with_facts
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.checks import Result
+from provd.domain.provisioning.boot_mode import BootMode
+from provd.provisioning.preflight.checks.disks import disks
+from support.install_plan import PLAN
+
+SYSTEM = Disk(device="/dev/sda", serial="SYSTEM123", system=True)
+DATA = Disk(device="/dev/nvme0n1", serial="DATA4567")
+
+
+def check(names, known):
+    hardware = known and evolve(GOOD.hardware, disks=known)
+    facts = with_facts(GOOD, plan=evolve(PLAN, disks=names), hardware=hardware, boot_mode=BootMode.ORIGINAL)
+    return disks(facts)
+
+
+@pytest.mark.parametrize("name", ["/dev/sda", "system disk"])
+def test_the_refusal_names_the_serial_number_of_the_system_disk(name):
+    refusal = check((name,), (SYSTEM, DATA))
+    assert refusal.final
+    assert refusal.advice == "Run `provd host edit pve3 --disk SYSTEM123`."
+    assert check(("SYSTEM123",), (SYSTEM, DATA)).result is Result.OK
+
+
+@pytest.mark.parametrize("known", [None, (SYSTEM, DATA), (evolve(DATA, serial="", system=True),)])
+def test_the_refusal_proposes_no_other_disk(known):
+    advice = check(("/dev/nvme0n1",), known).advice
+    assert "--disk SERIAL`" in advice
+    assert "--boot-mode auto" in advice
+
+
+@pytest.mark.parametrize(
+    ("names", "known"),
+    [
+        (("SYSTEM123",), (SYSTEM, evolve(DATA, serial="SYSTEM123"))),
+        (("SYSTEM123",), (evolve(SYSTEM, as_in_udev=False),)),
+        (("FIRST123", "SECOND456", "THIRD789"), None),
+    ],
+)
+def test_serial_numbers_that_the_installer_cannot_tell_apart_are_refused(names, known):
+    refusal = check(names, known)
+    assert refusal.final
+    assert "--boot-mode auto" in refusal.advice
+
+
+def test_a_mirror_of_two_unseen_disks_is_accepted():
+    assert not check(("FIRST123", "SECOND456"), None).blocks
