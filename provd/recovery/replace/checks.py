@@ -349,7 +349,8 @@ def disks(facts: ReplacementFacts) -> Check | None:
         return None
     if not named and not selection.expects_list:
         message = "provd cannot inspect the machine, so it could erase a data disk."
-        return impossible("disks", message, advice=_BY_SERIAL)
+        command = f"`provd host replace {facts.host.hostname} --disk SERIAL`"
+        return impossible("disks", message, advice=f"{_BY_SERIAL} Use the dialog, or {command}.")
     if selection.boots_original and (unfit := unfit_for_original(facts.name, selection, _BY_SERIAL)):
         return unfit
     if not named:

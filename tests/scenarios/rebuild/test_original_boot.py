@@ -8,10 +8,12 @@ import trio
 
 from deploy.lab.installer_image import installer_iso
 from deploy.lab.machine.faults import Faults
+from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Phase
 from provd.domain.activity import Event
 from scenarios.rebuild.failed_boots import HOST, node_of
 from support.daemon.command import provd
+from support.daemon.world import open_world
 
 
 async def follow(world, advice, containing, serial="SERIAL", *more):
@@ -136,3 +138,23 @@ async def test_a_rehearsal_in_the_original_mode_asks_for_the_reset_button(world)
         while machine.phase is not Phase.INSTALLER_SHELL:
             await trio.sleep(0.05)
     assert machine.wipes() == 0
+
+
+async def test_a_replacement_in_the_original_mode_erases_only_the_named_disk(tmp_path):
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
+        await world.start()
+        machine = world.node_machine(3, disks=gpu_node("02:00:00:00:01:03", "127.0.0.1").disks)
+        await world.register_node(machine, options={"boot_mode": "original"})
+        await world.power_on_node(machine)
+        await world.call("POST", f"{HOST}/snapshots")
+        await world.power_off(machine)
+        machine.replace_disk("nvme0n1", serial="NEWDISK1")
+        machine.faults = Faults(loses_init=True)
+        refusal = await world.call("POST", f"{HOST}/replace", {"old_system_is_off": True}, expect=409)
+        await follow(world, refusal["checks"], "host replace", "NEWDISK1", "--old-system-is-off", "--yes")
+        await world.until({"id": 1}, "pxe_ready")
+        world.power_on(machine)
+        over = await world.until_over(await newest(world))
+        assert over["outcome"] == "done", over["detail"]
+        assert machine.wipes("sda") == 0
+        assert (await checks_of(world))["disks"]["result"] == "ok"

@@ -77,6 +77,16 @@ async def test_the_machine_is_like_its_model(bench, firmware, options, expected)
     assert (result["firmware"], result["layout"]) == expected
 
 
+async def test_the_machine_has_the_boot_mode_of_its_model(bench):
+    raidz = {"filesystem": "zfs", "raid": "raidz-1", "disks": ["DISK1", "DISK2", "DISK3"]}
+    await bench.start(raidz | {"boot_mode": "original"})
+    assert (await bench.check(like="pve3"))["boot mode"]["result"] == "blocked"
+    await bench.world.call("PATCH", "/api/hosts/1", {"options": MIRROR | {"boot_mode": "original"}})
+    bench.with_fault(loses_init=True)
+    over, _ = await bench.run(like="pve3")
+    assert over["outcome"] == "done", over["detail"]
+
+
 async def test_the_machine_gets_nothing_of_a_real_host(bench):
     """Its model has an address and a power driver, and hosts go to the inventory."""
     world = bench.world

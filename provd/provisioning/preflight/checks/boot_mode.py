@@ -23,8 +23,8 @@ def boot_mode(facts: RebuildFacts) -> Check | None:
     if facts.installer.is_live_stuck:
         return warning(
             NAME,
-            f"The live system got stuck on {name}, so the installer boots directly. provd then knows neither "
-            "the sizes nor the contents of the disks in that boot.",
+            f"The live system got stuck on {name}, so only a hardware test still boots it. Without it, provd "
+            "knows neither the sizes nor the contents of the disks in that boot.",
             advice=f"To try the live system again, run {edit_command(name, BootChoice.AUTO)}. If the "
             f"installer does not start either, run {edit_command(name, BootChoice.ORIGINAL)}.",
         )

@@ -3,10 +3,19 @@
 import pytest
 from attrs import evolve
 
-from provd.baremetal.progress.timeline import CONTACTS, MILESTONES, BootFacts, expected_after, what_to_check
+from package.provisioning.preflight.rebuild_facts import host
+from provd.baremetal.progress.timeline import (
+    CONTACTS,
+    MILESTONES,
+    BootFacts,
+    expected_after,
+    original_advice,
+    what_to_check,
+)
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.hosts import Discovery
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, State
+from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.text.untrusted_json import one_line
 from provd.provisioning.progress.delays import FIRST_START
 from provd.store.host_changes import MESSAGE_LIMIT
@@ -111,3 +120,11 @@ def test_a_stalled_installer_gets_no_cause_that_is_ruled_out(cause, possible, ru
         setting = evolve(SETTING, **changes)
         assert (cause in what_to_check(State.PXE_BOOTED, setting)) is is_named
         assert (cause in CONTACTS[Hop.INITRD].missing(setting)) is is_named
+
+
+@pytest.mark.parametrize("hop", [Hop.LIVE_SYSTEM, Hop.INITRD])
+@pytest.mark.parametrize("choice", BootChoice)
+def test_a_stuck_boot_names_the_original_mode_unless_the_host_has_it(hop, choice):
+    message = CONTACTS[hop].missing(evolve(SETTING, way_out=original_advice(host(), choice)))
+    assert ("`provd host edit pve3 --boot-mode original`" in message) is (choice is BootChoice.AUTO)
+    assert one_line(message, MESSAGE_LIMIT) == message

@@ -7,17 +7,19 @@ from attrs import evolve
 
 from package.provisioning.callbacks.booting_hosts import NEW_IPXE, ORIGINAL, Boot, plan, register
 from package.provisioning.callbacks.booting_hosts import parts as parts
+from package.provisioning.callbacks.installer_calls import MAC
 from provd.baremetal.images.drivers import DRIVERS
 from provd.baremetal.live_system import cpio
 from provd.domain.errors import Conflict, MachineRefused
-from provd.domain.hosts import HostOptions
+from provd.domain.hosts import HostOptions, Sighting
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.boot_mode import BootChoice
 from provd.provisioning.add.create_cluster import ClusterRequest
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.rehearsal.start import RehearsalRequest
-from provd.store import operations
+from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections
+from provd.store.database import now
 
 OLD_IPXE = "iPXE/1.0.0+git-20190125.36a4c85-5.1"
 PROXMOX_ARGUMENTS = "ramdisk_size=16777216 rw quiet splash=silent proxmox-start-auto-installer"
@@ -143,3 +145,13 @@ async def test_what_needs_the_live_system_is_refused_until_the_mode_is_auto(part
     await provisioning.registry.configure(host.id, HostOptions(boot_mode=BootChoice.AUTO), "a test")
     for attempt in attempts:
         await attempt()
+
+
+async def test_a_discovered_machine_of_such_a_type_is_not_inspected_but_told_how_to_install(parts):
+    sighting = Sighting(mac=MAC, address="192.0.2.9", via="DHCP", first_seen=now(), last_seen=now())
+    await parts.store.write(lambda db: hosts.note_sightings(db, [sighting]))
+    with pytest.raises(Conflict, match=f"`provd host register {MAC} --type bare --disk SERIAL`"):
+        await parts.provisioning.machine_adder.inspect_discovered(MAC, "bare", "a test")
+    assert not parts.store.read(hosts.everyone)
+    boot = await Boot.of_rebuild(parts, await register(parts, "bare", disks=("SYSTEM123",)))
+    assert await boot.initrds() == ["initrd.img", "proxmox.iso"]
