@@ -328,12 +328,14 @@ class ClusterAdmin:
         """Read how these guests of one node can migrate. Raises `ClusterFailed` and `SshFailed`."""
         return await read_migrations(self.open_node, node, guests)
 
-    async def machine_of(self, name: str) -> Machine | None:
-        """Read a running node's hardware and disk contents over SSH. Returns None if SSH fails or takes too
-        long.
+    async def machine_of(self, name: str, seconds: float = 10.0) -> Machine | None:
+        """Read a running node's hardware and disk contents over SSH, within `seconds` after the login.
+
+        Returns None if SSH fails or takes too long.
         """
-        with suppress(SshFailed), trio.move_on_after(LOGIN_SECONDS):
+        with suppress(SshFailed), trio.move_on_after(LOGIN_SECONDS) as time_limit:
             async with self.open_node(name) as session:
+                time_limit.deadline = trio.current_time() + seconds
                 return parse_machine(await session.run(describe_command()))
         return None
 

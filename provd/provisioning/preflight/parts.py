@@ -1,5 +1,7 @@
 """Builds the reader of all facts that a preflight needs."""
 
+from functools import partial
+
 from provd.baremetal.parts import BaremetalParts
 from provd.cluster.parts import ClusterParts
 from provd.host_os.parts import HostOsParts
@@ -13,6 +15,9 @@ from provd.provisioning.preflight.secure_boot_facts import SecureBootReader
 from provd.provisioning.preflight.unknown_systems import UnknownSystems
 from provd.proxmox.parts import ProxmoxParts
 from provd.store.parts import CoreParts
+
+DESCRIBE_SECONDS = 45.0
+"""Time limit for reading each disk of a node, which may have to spin up."""
 
 
 def build_preflight(
@@ -32,11 +37,11 @@ def build_preflight(
         server_types=core.server_types,
         survey=connection.survey,
         refusal=lambda: core.app_state.authority.refusal,
-        machine_of=admin.machine_of,
+        machine_of=partial(admin.machine_of, seconds=DESCRIBE_SECONDS),
         last_guests=connection.last_guests,
         stop_facts_reader=cluster.gate.reader,
         boot_mode=baremetal.installer_access.boot_mode,
-        is_live_stuck=baremetal.installer_access.stuck_live_systems.is_skipped,
+        is_live_stuck=baremetal.installer_access.stuck_live_systems.is_stuck,
         image_processor=baremetal.installer_access.processor,
         access=proxmox.access,
         protection=baremetal.protection,

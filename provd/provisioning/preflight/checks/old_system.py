@@ -51,7 +51,7 @@ def _why_incomplete(facts: RebuildFacts, risks: Risks | NoAnswer) -> str:
     if isinstance(risks, NoAnswer):
         return risks.reason
     if facts.machine is None:
-        return "it did not describe its hardware"
+        return "it did not describe its hardware and disks in time"
     if not any(RUNNING_SYSTEM in contents for contents in facts.contents.values()):
         return facts.old_system.disks_unread or "it reported no disk with its running system"
     guests = facts.survey.guests if isinstance(facts.survey, Survey) else None
