@@ -41,17 +41,25 @@ class StuckLiveSystems:
         """Let the machine try the live system again."""
         self._records.set_live_attempt(host, None)
 
-    def is_skipped(self, host: Host, image: Image, operation_id: OperationId | None = None) -> bool:
-        """Whether the next boot of this operation, or the first of a new one, does without the live system.
-
-        If that boot fails too, the one after it tries the live system again. So does another image.
-        """
+    def is_stuck(self, host: Host, image: Image) -> bool:
+        """Whether the live system of this image got stuck at its last boot on the machine."""
         attempt = self._records.of(host).live_attempt
         if attempt is None or not attempt.is_stuck or attempt.image != image.sha256:
             return False
-        if operation_id is not None and attempt.skipped_in == operation_id:
-            return False
         return not self._store.read(lambda db: _was_interrupted(db, attempt.operation_id))
+
+    def is_skipped(
+        self, host: Host, image: Image, operation_id: OperationId, *, knows_kept_disks: bool
+    ) -> bool:
+        """Whether the next boot of this operation does without the live system.
+
+        If that boot fails too, the one after it tries the live system again. So does a later operation that
+        needs it to read the disks.
+        """
+        attempt = self._records.of(host).live_attempt
+        if attempt is None or attempt.skipped_in == operation_id or not self.is_stuck(host, image):
+            return False
+        return knows_kept_disks or attempt.operation_id == operation_id
 
 
 def _was_interrupted(db: Db, operation_id: OperationId) -> bool:

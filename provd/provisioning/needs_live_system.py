@@ -67,7 +67,7 @@ def without_inspection(host: str, *, registration: str = "") -> str:
     """
     first = f"register {host} {registration}" if registration else f"edit {host}"
     return (
-        "To install it without an inspection, name the disk by the serial number on its label: run "
+        "To install it without an inspection, name each system disk by the serial number on its label: run "
         f"`provd host {first} --disk SERIAL`, and then `provd host rebuild {host}`."
     )
 

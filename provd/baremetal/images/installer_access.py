@@ -121,13 +121,18 @@ class InstallerAccess:
     def boot_mode_of(self, operation: Operation) -> BootMode:
         """Return how the operation's image boots. A change of `boot_mode` since its start does not count."""
         read = self._app_state.store.read
-        choice = read(lambda db: _choice_of(db, operation))
+        is_original = read(lambda db: _selection_of(db, operation)).boots_original
+        choice = BootChoice.ORIGINAL if is_original else BootChoice.AUTO
         return self.boot_mode(read(lambda db: _image_of(db, operation.id)), choice)
 
     def skips_live_system(self, host: Host, operation: Operation) -> bool:
         """Whether the operation's next boot does without the live system, because that got stuck before."""
-        image = self._app_state.store.read(lambda db: _image_of(db, operation.id))
-        return image is not None and self.stuck_live_systems.is_skipped(host, image, operation.id)
+        read = self._app_state.store.read
+        image = read(lambda db: _image_of(db, operation.id))
+        selection = read(lambda db: _selection_of(db, operation))
+        return image is not None and self.stuck_live_systems.is_skipped(
+            host, image, operation.id, knows_kept_disks=selection.knows_kept_disks
+        )
 
     def find_live_image(self, db: Db) -> Image | None:
         """Return an image that can start the live system, preferably the default one, or None."""
@@ -340,13 +345,13 @@ def _image_of(db: Db, operation_id: OperationId) -> Image | None:
     return None
 
 
-def _choice_of(db: Db, operation: Operation) -> BootChoice:
-    """Return the setting `boot_mode` with which the operation's checks have selected its disks."""
+def _selection_of(db: Db, operation: Operation) -> DiskSelection:
+    """Return the disks that the operation's checks have selected. It is empty if none are stored."""
     if operation.kind is Kind.REHEARSAL:
         selection: DiskSelection | None = rehearsals.get(db, operation.id).disks
     else:
         selection = disk_selections.find(db, operation.id)
-    return BootChoice.ORIGINAL if selection is not None and selection.boots_original else BootChoice.AUTO
+    return selection or DiskSelection(names=())
 
 
 def _content_id(image: Image) -> str:

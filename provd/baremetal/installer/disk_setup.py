@@ -11,7 +11,7 @@ from itertools import product
 
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.names import BY_ID, NameForm, family, form_of
-from provd.domain.disks.recognition import is_unique
+from provd.domain.disks.recognition import is_placeholder, is_unique
 from provd.domain.disks.resolution import UnclearDisk
 from provd.domain.disks.selection import DiskSelection
 
@@ -82,13 +82,26 @@ def _original_filter(selection: DiskSelection) -> Patterns:
     """
     if others := [name for name in selection.names if form_of(name) is not NameForm.SERIAL]:
         raise UnclearDisk(f"the boot mode original needs the serial number of each disk, not “{others[0]}”")
-    if not selection.chosen and len(selection.names) == 1:
-        # A virtio disk has its serial number only in the second.
-        return dict.fromkeys(("ID_SERIAL_SHORT", "ID_SERIAL"), selection.names[0])
-    if not (patterns := serial_filter(selection)):
+    if placeholders := [name for name in selection.names if is_placeholder(name)]:
+        raise InexpressibleDisks(f"{placeholders[0]} is a placeholder, which several disks can have")
+    patterns = serial_filter(selection)
+    # udev may spell a serial number otherwise than the live system. The installer then finds no disk, which
+    # costs nothing unless the disk has a system that leaves its cluster with the answer file.
+    is_unseen_by_udev = not all(disk.as_in_udev for disk in selection.chosen)
+    if not selection.chosen or (is_unseen_by_udev and not any(disk.system for disk in selection.chosen)):
+        patterns = _filter_of_serials(selection.names)
+    if not patterns:
         names = ", ".join(selection.names)
         raise InexpressibleDisks(f"in the boot mode original, the answer file cannot select exactly {names}")
     return patterns
+
+
+def _filter_of_serials(serials: Sequence[str]) -> Patterns:
+    """Return a filter for disks of which only the serial numbers are known. Empty if there is none."""
+    if len(serials) == 1:
+        # A virtio disk has its serial number only in the second.
+        return dict.fromkeys(("ID_SERIAL_SHORT", "ID_SERIAL"), serials[0])
+    return _combined([_filters_of_name(serial) for serial in serials])
 
 
 def _single_filters(patterns: Patterns) -> list[Patterns]:

@@ -16,6 +16,11 @@ def _plain(text: str) -> str:
     return "" if _PLACEHOLDER.fullmatch(plain) else plain
 
 
+def is_placeholder(serial: str) -> bool:
+    """Whether many disks have this in place of a serial number, like 0123456789ABCDEF."""
+    return not _plain(serial)
+
+
 def _serial(disk: Disk) -> str:
     """Return the disk's normalized serial number. Empty: it has none."""
     return _plain(disk.serial_number)

@@ -140,6 +140,12 @@ class DiskSelection:
         return chosen
 
     @property
+    def knows_kept_disks(self) -> bool:
+        """Whether provd has read all disks that stay, where an old system can keep a new one from booting."""
+        kept = (disk for disk in self.chosen_from.disks if disk not in self.chosen)
+        return bool(self.chosen) and all(disk.contents is not None for disk in kept)
+
+    @property
     def is_provisional(self) -> bool:
         """Whether a disk that provd has not seen could change what the names mean."""
         is_relative = any(form_of(name) in (NameForm.RULE, NameForm.KERNEL) for name in self.names)

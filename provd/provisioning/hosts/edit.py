@@ -65,7 +65,7 @@ class HostEditor:
         def write(change: Change) -> Host:
             db = change.db
             old = hosts.get(db, host_id)
-            new = _edited(old, wanted)
+            new = self._with_boot_mode(_edited(old, wanted), wanted.boot_mode)
             identity = identities.get(db, host_id)
             changes = list(_differences(old, new))
             if wanted.serial is not None and not identity.is_confirmed_as(wanted.serial):
@@ -86,6 +86,15 @@ class HostEditor:
         if wanted.boot_mode is not None:
             self.stuck_live_systems.forget(host)
         return host
+
+    def _with_boot_mode(self, host: Host, choice: BootChoice | None) -> Host:
+        """Return the host with this boot mode. If its type has that too, the host follows the type again."""
+        if choice is None:
+            return host
+        of_type = evolve(host, options=evolve(host.options, boot_mode=None))
+        if self.server_types.boot_choice(of_type) is choice:
+            return of_type
+        return evolve(host, options=evolve(host.options, boot_mode=choice))
 
     def _check(self, db: Db, old: Host, new: Host) -> None:
         """Raise `Invalid` if the edited host would clash with another machine or could not be installed.
@@ -153,8 +162,7 @@ def _edited(host: Host, wanted: HostEdit) -> Host:
         raise Invalid("choose either DHCP or a static address", "address")
     address = None if wanted.dhcp else (wanted.address or host.options.address)
     disks = host.options.disks if wanted.disks is None else (wanted.disks or None)
-    boot_mode = wanted.boot_mode or host.options.boot_mode
-    options = evolve(host.options, address=address, disks=disks, boot_mode=boot_mode)
+    options = evolve(host.options, address=address, disks=disks)
     return evolve(
         host,
         hostname=wanted.hostname or host.hostname,

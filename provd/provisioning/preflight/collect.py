@@ -291,7 +291,7 @@ class Preflight:
                 image=ExternalInstaller(installer_url) if installer_url else release,
                 image_is_new=not installer_url and image is not None and image.proven_by is None,
                 image_refuted_by=image.refuted_by if image is not None and not installer_url else None,
-                boot_mode=BootMode.RELAY if is_live_stuck else boot_mode,
+                boot_mode=boot_mode,
                 is_live_stuck=is_live_stuck,
                 image_processor=self._image_processor(image),
                 public_url=self._config.server.public_url,

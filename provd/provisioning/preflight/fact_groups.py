@@ -185,7 +185,7 @@ class InstallerFacts:
     image_processor: Processor | None = None
     boot_mode: BootMode = BootMode.PLAIN
     is_live_stuck: bool = False
-    """Whether it boots without the live system only because that got stuck on this machine."""
+    """Whether it could boot the live system, but that got stuck on this machine."""
     public_url: str
     """Where the installer sends its report."""
 

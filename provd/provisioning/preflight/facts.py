@@ -135,6 +135,12 @@ class RebuildFacts(StopFacts):
         return self.hardware.disks if self.hardware is not None else None
 
     @property
+    def boots_live_system(self) -> bool:
+        """Whether the machine's first boot is that of the live system."""
+        is_skipped = self.installer.is_live_stuck and self.disk_selection.knows_kept_disks
+        return self.installer.boot_mode is BootMode.LIVE and not is_skipped
+
+    @property
     def disk_selection(self) -> DiskSelection:
         """Return the selected system disks: those of the install plan, or in a move the present ones."""
         if self.choices.is_move:

@@ -57,6 +57,7 @@ async def test_a_node_whose_kernel_panics_comes_back_and_is_rebuilt_in_the_origi
         stuck = (await checks_of(world, **request))["boot mode"]
         await follow(world, stuck["advice"], "--boot-mode auto")
         assert "boot mode" not in await checks_of(world, **request)
+        assert not (await world.host({"id": 1}))["options"].get("boot_mode")  # It still follows its type.
         await follow(world, failed["advice"], "--boot-mode original")
         await follow(world, (await checks_of(world, **request))["disks"]["advice"], "--disk")
 
@@ -91,16 +92,20 @@ async def test_an_inspection_says_whether_the_live_system_was_loaded_and_how_to_
     assert "--boot-mode original" in failed["detail"]
     if boots:
         await world.power_off(machine)
-        await install_as_advised(world, machine, failed["advice"], "host edit nuc1 --disk")
+        await install_as_advised(world, machine, failed["advice"], "host edit nuc1 --disk", hangs=True)
 
 
-async def install_as_advised(world, machine, advice, first):
+async def install_as_advised(world, machine, advice, first, hangs=False):
     await follow(world, advice, first, machine.hardware.disks[0].serial)
     await follow(world, advice, "host rebuild", "", "--yes")
     world.power_on(machine)
     operation = await newest(world)
+    if hangs:  # As the plan has said, the live system gets one more attempt.
+        await machine.wait_phase(Phase.HANGING)
+        await world.power_off(machine)
+        world.power_on(machine)
     await world.reported(operation, Event.HOST_INSTALL_REPORTED)
-    assert Event.BOOT_LIVE_SYSTEM not in await world.events(operation)
+    assert (Event.BOOT_LIVE_SYSTEM in await world.events(operation)) is hangs
     assert machine.wipes() == 1
 
 

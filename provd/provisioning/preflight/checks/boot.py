@@ -3,7 +3,6 @@
 from provd.domain.checks import Check, blocked, ok, warning
 from provd.domain.disks.kept import NewSystem
 from provd.domain.failures import NoPlan
-from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import listed
 from provd.provisioning.preflight.facts import RebuildFacts
@@ -19,7 +18,7 @@ def boot(facts: RebuildFacts) -> Check | None:
     if isinstance(facts.plan, NoPlan) or not erased or not kept:
         return None
     system = new_system(facts, facts.plan)
-    asks = facts.installer.boot_mode is BootMode.LIVE
+    asks = facts.boots_live_system
     if obstacles := system.obstacles(erased, kept):
         message = " ".join(f"{obstacle.reason}." for obstacle in obstacles)
         if asks and facts.cluster_node is None:

@@ -8,7 +8,7 @@ NAME = "boot mode"
 
 
 def boot_mode(facts: RebuildFacts) -> Check | None:
-    """List what the boot mode `original` lacks, or say that a stuck live system is skipped. Else None."""
+    """List what the boot mode `original` lacks, or what follows from a stuck live system. Else None."""
     name = facts.host.hostname
     if facts.installer.boot_mode is BootMode.ORIGINAL:
         return warning(
@@ -20,12 +20,19 @@ def boot_mode(facts: RebuildFacts) -> Check | None:
             "Make its switch port an edge port. If the installer fails or you cancel, provd cannot reboot "
             "the machine from there: be ready to read its screen, and to reset it.",
         )
-    if facts.installer.is_live_stuck:
+    if not facts.installer.is_live_stuck:
+        return None
+    original = f"If the installer does not start either, run {edit_command(name, BootChoice.ORIGINAL)}."
+    if facts.boots_live_system:
         return warning(
             NAME,
-            f"The live system got stuck on {name}, so only a hardware test still boots it. Without it, provd "
-            "knows neither the sizes nor the contents of the disks in that boot.",
-            advice=f"To try the live system again, run {edit_command(name, BootChoice.AUTO)}. If the "
-            f"installer does not start either, run {edit_command(name, BootChoice.ORIGINAL)}.",
+            f"The live system got stuck on {name}. provd tries it once more, because only that can find an "
+            "old system on the other disks.",
+            advice=f"If it hangs, reset the machine: the next boot starts the installer directly. {original}",
         )
-    return None
+    return warning(
+        NAME,
+        f"The live system got stuck on {name}, so the installer boots directly, unless you order a hardware "
+        "test. provd does not read the disks again in that boot.",
+        advice=f"To try the live system again, run {edit_command(name, BootChoice.AUTO)}. {original}",
+    )

@@ -19,7 +19,7 @@ from provd.domain.disks.resolution import (
 )
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.failures import NoPlan
-from provd.domain.provisioning.boot_mode import BootChoice, BootMode, edit_command
+from provd.domain.provisioning.boot_mode import BootChoice, edit_command
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import capitalized, listed
 from provd.provisioning.preflight.checks.boot import new_system
@@ -164,9 +164,9 @@ def _needs_ssd(facts: RebuildFacts) -> str:
 def _unverified_message(facts: RebuildFacts, selection: DiskSelection) -> str:
     """Return the sentences that say what is erased if provd cannot identify the selected disks beforehand."""
     names = listed(selection.names, 12)
-    if facts.installer.boot_mode is BootMode.LIVE:
+    if facts.boots_live_system:
         return f"provd inspects the machine, then erases {names}. {ASKS}"
-    if facts.installer.boot_mode is BootMode.RELAY:
+    if facts.installer.boot_mode.has_relay:
         return f"provd looks for {names} in the installer's list of disks, then erases it. {ASKS}"
     if any(form_of(name) is NameForm.KERNEL for name in selection.names):
         return (
@@ -187,7 +187,9 @@ def _doubts(selection: DiskSelection) -> Iterator[str]:
                 "another disk, name it by its serial number."
             )
     for disk in selection.chosen:
-        if not stable_name(disk, known) and not selection.expects_list:
+        if selection.boots_original and not disk.as_in_udev:
+            yield f"The installer may read another serial number for {disk.device}. It then erases nothing."
+        elif not stable_name(disk, known) and not selection.expects_list:
             yield f"{disk.device} has no serial number of its own, and any disk may get this name."
         elif not stable_name(disk, known) and len(known) > 1:
             yield f"{disk.device} has no serial number of its own. provd asks again when the machine boots."

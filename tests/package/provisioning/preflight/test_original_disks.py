@@ -4,8 +4,10 @@ import pytest
 from attrs import evolve
 
 from package.provisioning.preflight.rebuild_facts import GOOD, with_facts
+from provd.baremetal.installer.disk_setup import disk_selector
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.checks import Result
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.provisioning.preflight.checks.disks import disks
 from support.install_plan import PLAN
@@ -41,12 +43,22 @@ def test_the_refusal_proposes_no_other_disk(known):
         (("SYSTEM123",), (SYSTEM, evolve(DATA, serial="SYSTEM123"))),
         (("SYSTEM123",), (evolve(SYSTEM, as_in_udev=False),)),
         (("FIRST123", "SECOND456", "THIRD789"), None),
+        (("0123456789ABCDEF",), None),
+        (("0123456789ABCDEF",), tuple(evolve(disk, serial="0123456789ABCDEF") for disk in (SYSTEM, DATA))),
+        (("FIRST123", "000000000000"), None),
     ],
 )
 def test_serial_numbers_that_the_installer_cannot_tell_apart_are_refused(names, known):
     refusal = check(names, known)
     assert refusal.final
     assert "--boot-mode auto" in refusal.advice
+
+
+def test_an_inspected_usb_or_sas_disk_is_selected_by_its_serial_number():
+    inspected = (evolve(SYSTEM, system=False, as_in_udev=False), DATA)
+    assert "It then erases nothing" in check(("SYSTEM123",), inspected).message
+    selection = DiskSelection.shown(("SYSTEM123",), inspected, boots_original=True)
+    assert disk_selector(selection) == {"filter": {"ID_SERIAL_SHORT": "SYSTEM123", "ID_SERIAL": "SYSTEM123"}}
 
 
 def test_a_mirror_of_two_unseen_disks_is_accepted():
