@@ -89,22 +89,22 @@ only_missing() {
 # What virtual machines with real firmware need, for `install_missing`: with Proxmox's ISO, and with the lab's own.
 ISO_LAB="ip iproute2
 qemu-system-x86_64 qemu-system-x86
-/usr/lib/ipxe/snponly.efi ipxe
 dnsmasq dnsmasq-base
-busybox busybox-static
-memtester memtester
-smartctl smartmontools
-nvme nvme-cli
 qemu-img qemu-utils
 /usr/share/OVMF/OVMF_CODE_4M.fd ovmf"
 FIRMWARE_LAB="$ISO_LAB
 qemu-system-aarch64 qemu-system-arm
 /usr/share/AAVMF/AAVMF_CODE.fd qemu-efi-aarch64
 /usr/share/doc/ipxe-qemu ipxe-qemu
+/usr/lib/ipxe/snponly.efi ipxe
 xorriso xorriso
 sshd openssh-server
+busybox busybox-static
+memtester memtester
+smartctl smartmontools
 mkfs.ext4 e2fsprogs
 openssl openssl
+nvme nvme-cli
 efibootmgr efibootmgr
 grub-mkimage grub-common"
 

@@ -71,9 +71,13 @@ jobs:
 
   # Nothing waits for this job, because a new ISO or Proxmox's server can make it fail.
   iso:
-    if: vars.PRIVILEGED_TESTS != 'false' && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
+    if: >-
+      vars.PRIVILEGED_TESTS != 'false' && vars.ISO_TESTS != 'false'
+      && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
     strategy:
       fail-fast: false
+      # Both could get the same computer, which has memory for one.
+      max-parallel: 1
       matrix:
         release: ["9", "8"]
     timeout-minutes: 180
@@ -88,7 +92,7 @@ jobs:
       - name: Check that the runner has KVM
         run: |
           test -c /dev/kvm && grep -qwE 'vmx|svm' /proc/cpuinfo && exit
-          echo "This job needs a runner with KVM and 16 GB of memory. Emulation would take many hours."
+          echo "Use a runner with KVM and 16 GB of memory, or set the repository variable ISO_TESTS to false."
           exit 1
       - run: deploy/try --iso ${{ matrix.release }} --rebuild --once --evidence evidence
       # This action refuses to run on Gitea. There, the log above has the result and provd's report.

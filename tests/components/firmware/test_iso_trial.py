@@ -71,7 +71,7 @@ def test_a_failure_names_its_step_and_keeps_the_evidence(tmp_path):
     assert 'FAILED at the step "install pve1, and create the cluster", in the state inspection' in output
     assert "provd does not answer" in output
     assert "$ provd report --public" in output
-    evidence = Path(re.search(r"screenshots: (.*)", output)[1])
+    evidence = Path(re.search(r"screenshots in (.*)", output)[1])
     assert (evidence / "pve1-screen.png").read_bytes().startswith(b"\x89PNG")
     assert "PXE" in (evidence / "pve1-serial.log").read_text(errors="replace")
     assert "pve1" in (evidence / "provd.log").read_text()

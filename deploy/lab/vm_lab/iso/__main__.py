@@ -81,40 +81,49 @@ async def conclude(trial: Trial) -> bool:
     """Run the trial, print provd's report and the result, keep the evidence, and return whether it passed."""
     timeline = trial.timeline
     started = trio.current_time()
-    failure = ""
+    has_passed = False
     try:
-        await trial.run()
+        steps = await trial.run()
     except* EXPECTED as group:
-        failure = _describe_failure(trial, cause_of(group))
+        verdict = _describe_failure(trial, cause_of(group))
         timeline.leave("failed")
-    verdict = failure or f"PASSED after {duration(trio.current_time() - started)}"
+    else:
+        has_passed = True
+        image = trial.state.progress.image
+        assert image is not None
+        verdict = [f"PASSED with {image.name}, after {duration(trio.current_time() - started)}:", *steps]
     try:
-        timeline.say(
-            f"\n$ provd report --public\n{(await trial.lab.provd.provd('report', '--public')).strip()}"
-        )
+        report = await trial.lab.provd.provd("report", "--public")
+        timeline.say(f"\n$ provd report --public\n{report.strip()}")
     except EXPECTED as error:
         timeline.say(f"\nThere is no report: {error}")
-    timeline.say(f"\n{verdict}")
-    if failure or trial.options.evidence:
-        directory = await evidence.collect(trial.lab, timeline.lines, trial.options.evidence)
-        timeline.say(f"Logs, serial output and screenshots: {directory}")
-    if failure and trial.state.is_kept:
-        timeline.say("The same command begins this step again.")
-    return not failure
+    timeline.say("\n".join(["", *verdict]))
+    if not has_passed or trial.options.evidence:
+        await evidence.collect(trial.lab, timeline, trial.options.evidence)
+    return has_passed
 
 
-def _describe_failure(trial: Trial, cause: str) -> str:
-    timeline = trial.timeline
-    state = f", in the state {timeline.state}" if timeline.state else ""
-    lines = [f'FAILED at the step "{timeline.step}"{state}:', cause]
+def _describe_failure(trial: Trial, cause: str) -> list[str]:
+    options = trial.options
+    progress = trial.state.progress
+    state = trial.timeline.state
+    place = f", in the state {state}" if state else ""
+    lines = [f'FAILED at the step "{trial.timeline.step}"{place}:', cause]
     try:  # Whatever has failed first, a changed disk must not stay unnoticed.
         judge.check_data_disks([trial.lab.node(machine) for machine in trial.lab.machines if machine.process])
     except Failed as error:
         if str(error) != cause:
             lines.append(str(error))
-    if timeline.state in LIVE_SYSTEM_STATES and trial.options.boot_mode is BootMode.AUTO:
+    is_unproven = isinstance(options.source, Path) and options.sha256 is None and not progress.passed
+    if progress.image is not None and is_unproven:
+        lines.append(
+            f"The ISO may be damaged. Compare its SHA-256 with the published one: {progress.image.sha256}"
+        )
+    if state in LIVE_SYSTEM_STATES and options.boot_mode is BootMode.AUTO:
         lines.append("To boot without provd's live system, add --boot-mode original.")
-    return "\n".join(lines)
+    if progress.has_unfinished_step:
+        lines.append("The same command begins this step again.")
+    return lines
 
 
 async def _invite(trial: Trial) -> None:

@@ -1,7 +1,10 @@
 """How a trial ends early."""
 
+from subprocess import CalledProcessError
+
 import httpx
 
+from deploy.lab.vm_guest.packages import CannotFetch
 from provd.domain.errors import flatten_errors
 
 
@@ -9,7 +12,7 @@ class Failed(RuntimeError):
     """The trial cannot go on. The text has the cause."""
 
 
-EXPECTED = (RuntimeError, OSError, httpx.HTTPError)
+EXPECTED = (RuntimeError, OSError, httpx.HTTPError, CalledProcessError, CannotFetch)
 """What provd, the machines and this computer can raise. Anything else is a bug of the lab."""
 
 
@@ -18,4 +21,6 @@ def cause_of(group: BaseExceptionGroup[Exception]) -> str:
     error = flatten_errors(group)[0]
     if isinstance(error, httpx.HTTPError):
         return f"provd does not answer: {str(error) or type(error).__name__}"
+    if isinstance(error, CalledProcessError):
+        return f"`{' '.join(error.cmd)}` has failed: {error.stderr.strip()}"
     return str(error)

@@ -12,13 +12,14 @@ from deploy.lab.homelab import free_port
 from deploy.lab.vm_lab.daemon import Json, Provd, Refused, api_client, provisioning
 from deploy.lab.vm_lab.iso.errors import Failed
 from deploy.lab.vm_lab.iso.options import Options, Release, Url
+from deploy.lab.vm_lab.iso.state import Image
 from deploy.lab.vm_lab.iso.timeline import Timeline
 
 POLL_SECONDS = 0.2
 
 
-async def import_iso(options: Options, directory: Path, token: str, timeline: Timeline) -> str:
-    """Make the ISO the default image of the provd in `directory`, and return its name. Raises `Failed`."""
+async def import_iso(options: Options, directory: Path, token: str, timeline: Timeline) -> Image:
+    """Make the ISO the default image of the provd in `directory`. Raises `Failed`."""
     port = free_port()
     async with api_client(port, token, seconds=60) as client:
         provd = Provd(directory=directory, launcher=(), client=client, token=token)
@@ -29,8 +30,8 @@ async def import_iso(options: Options, directory: Path, token: str, timeline: Ti
             name = await _until_done(provd, await _start_job(provd, options), timeline)
             if name is None or (await provd.call("GET", f"/api/images/{name}"))["product"] != "pve":
                 raise Failed("This is no ISO of Proxmox VE")
-            await provd.call("POST", f"/api/images/{name}/default")
-            return name
+            image = await provd.call("POST", f"/api/images/{name}/default")
+            return Image(name, image["sha256"])
         finally:
             with trio.CancelScope(shield=True):  # bounded by `processes.end`
                 await provd.stop_provd()

@@ -109,8 +109,9 @@ async def _check_root_keys(nodes: Sequence[Node]) -> None:
         others = [line for key, line in lines.items() if key not in node_keys]
         if any("expiry-time=" in line for line in others):
             raise Failed(f"Root on {node.name} still accepts provd's temporary SSH key")
-        if len(others) != 1:
-            names = ", ".join(line.split()[-1][:40] for line in others) or "none"
+        comments = [line.partition(_key(line))[2].strip() for line in others]
+        if len(comments) != 1 or not comments[0].startswith("provd"):
+            names = ", ".join(comments) or "none"
             raise Failed(
                 f"Beside the nodes' keys, root on {node.name} should accept only provd's, but has: {names}"
             )

@@ -1,5 +1,6 @@
 """The closed LAN of a trial, with its router, provd and two machines."""
 
+import os
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
@@ -10,6 +11,7 @@ import trio
 import yaml
 from attrs import frozen
 
+from deploy.lab.vm_guest.packages import unpacked
 from deploy.lab.vm_lab import processes
 from deploy.lab.vm_lab.daemon import HTTP_PORT, Provd, api_client, provisioning
 from deploy.lab.vm_lab.iso.judge import Node
@@ -40,6 +42,7 @@ class IsoLab:
     provd: Provd
     machines: tuple[BlankMachine, ...]
     login: Login
+    loader_dir: Path
     proxmox_urls: dict[str, str]
     """Where this computer reaches the web interface of each node."""
 
@@ -52,6 +55,8 @@ class IsoLab:
 async def open_iso_lab(state: TrialState, port: int, token: str, *, has_kvm: bool) -> AsyncIterator[IsoLab]:
     """Create the LAN. provd and the machines are not started yet. At the end, all of it is stopped."""
     directory = state.directory
+    busybox = next((await _unpacked("busybox-static", directory)).glob("**/bin/busybox"))
+    ipxe = await _unpacked("ipxe", directory)
     async with AsyncExitStack() as stack:
         lan = stack.enter_context(open_lan())
         # The router names itself as the DNS server, and refuses each query at once.
@@ -64,8 +69,10 @@ async def open_iso_lab(state: TrialState, port: int, token: str, *, has_kvm: boo
 
         port = await forward(lan.server, port, ("127.0.0.1", HTTP_PORT))
         client = await stack.enter_async_context(api_client(port, token, seconds=REQUEST_SECONDS))
+        launcher = lan.inside(lan.server, ["env", f"PATH={busybox.parent}:{os.environ['PATH']}"])
         lab = IsoLab(
-            provd=Provd(directory=directory, launcher=lan.inside(lan.server, []), client=client, token=token),
+            provd=Provd(directory=directory, launcher=launcher, client=client, token=token),
+            loader_dir=ipxe / "usr/lib/ipxe",
             machines=tuple(_machine(name, directory, lan, has_kvm=has_kvm) for name in ADDRESSES),
             login=Login(lan, state.progress.root_password),
             proxmox_urls={
@@ -82,6 +89,14 @@ async def open_iso_lab(state: TrialState, port: int, token: str, *, has_kvm: boo
                     await machine.power_off()
 
 
+async def _unpacked(package: str, directory: Path) -> Path:
+    """Return the files of a package that provd sends to machines.
+
+    It is not installed, because that would change this computer's initramfs or boot menu.
+    """
+    return await trio.to_thread.run_sync(unpacked, package, directory / "debian")
+
+
 def _machine(name: str, directory: Path, lan: Lan, *, has_kvm: bool) -> BlankMachine:
     address = ADDRESSES[name]
     return BlankMachine(
@@ -96,9 +111,10 @@ def _machine(name: str, directory: Path, lan: Lan, *, has_kvm: bool) -> BlankMac
     )
 
 
-def write_configuration(directory: Path, options: Options, *, has_kvm: bool) -> None:
+def write_configuration(directory: Path, options: Options, loader_dir: Path, *, has_kvm: bool) -> None:
     """Write provd's two files for the LAN."""
     document = provisioning(directory)
+    document["pxe"]["loader_dir"] = str(loader_dir)
     kernel_arguments = ["console=tty0", "console=ttyS0,115200"]
     if not has_kvm:
         document["deadlines"] = EMULATION_DEADLINES

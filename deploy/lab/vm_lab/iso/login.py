@@ -12,6 +12,7 @@ from deploy.lab.vm_lab.lan import Lan
 
 COMMAND_SECONDS = 300.0
 """Under emulation, one of Proxmox's commands can take a minute."""
+RETRY_SECONDS = 15.0
 SSH_FAILED = 255
 
 
@@ -22,8 +23,23 @@ class Login:
 
     async def run(self, address: str, command: str) -> CompletedProcess[str]:
         """Run a shell command as root. The exit status is 255 if the node does not answer."""
+        with trio.move_on_after(COMMAND_SECONDS):
+            return await self._ssh(address, command)
+        return CompletedProcess(command, SSH_FAILED, "", f"no reply within {COMMAND_SECONDS:.0f} s")
+
+    async def stay_logged_in(self, address: str) -> None:
+        """Keep an idle session on the node whenever it is up, until cancelled.
+
+        Without one, each login starts systemd for root. Under emulation that takes ten seconds, which is all
+        that provd allows for a login.
+        """
+        while True:
+            await self._ssh(address, "sleep infinity")
+            await trio.sleep(RETRY_SECONDS)
+
+    async def _ssh(self, address: str, command: str) -> CompletedProcess[str]:
         ssh = [
-            *("ssh", "-F", os.devnull, "-oLogLevel=ERROR", "-oConnectTimeout=60"),
+            *("ssh", "-F", os.devnull, "-oLogLevel=ERROR", "-oConnectTimeout=60", "-oServerAliveInterval=30"),
             *("-oPubkeyAuthentication=no", "-oNumberOfPasswordPrompts=1"),
             # The LAN is closed, and each installation has new host keys.
             *("-oStrictHostKeyChecking=no", f"-oUserKnownHostsFile={os.devnull}"),
@@ -35,6 +51,4 @@ class Login:
             "SSH_ASKPASS_REQUIRE": "force",
             "PROVD_TRIAL_PASSWORD": self.password,
         }
-        with trio.move_on_after(COMMAND_SECONDS):
-            return await processes.run(self.lan.inside(self.lan.lan, ssh), environ=environ)
-        return CompletedProcess(ssh, SSH_FAILED, "", f"no reply within {COMMAND_SECONDS:.0f} s")
+        return await processes.run(self.lan.inside(self.lan.lan, ssh), environ=environ)

@@ -28,12 +28,24 @@ FIRMWARE_SECONDS = 20.0
 
 
 def check_computer(options: Options) -> None:
-    """Check the user, the dashboard's port, the memory and the disk space."""
+    """Check the user, the dashboard's port, the memory and the directories."""
     if os.geteuid() != 0:
         raise Failed("--iso creates network namespaces and needs root. Put sudo before the command")
     check_port(options.port)
     check_memory(Path("/proc/meminfo").read_text())
     check_space(options.state or TEMPORARY_FILES, is_kept=options.state is not None)
+    if options.evidence is not None:
+        check_evidence(options.evidence)
+
+
+def check_evidence(directory: Path) -> None:
+    existing = _existing(directory)
+    if not existing.is_dir() or not os.access(existing, os.W_OK):
+        raise Failed(f"Cannot create a directory in {existing}. Name another one with --evidence")
+
+
+def _existing(directory: Path) -> Path:
+    return next(path for path in (directory, *directory.parents) if path.exists())
 
 
 def check_port(port: int) -> None:
@@ -60,7 +72,7 @@ def check_memory(meminfo: str) -> None:
 
 def check_space(directory: Path, *, is_kept: bool) -> None:
     """Check the file system of `directory`, which need not exist. What a former run has put there counts."""
-    existing = next(path for path in (directory, *directory.parents) if path.exists())
+    existing = _existing(directory)
     advice = "Name a directory on another disk, as in: sudo PROVD_STATE_DIR=/srv/trial deploy/try --iso …"
     if _file_system(existing) in ("tmpfs", "ramfs"):
         raise Failed(f"{directory} is in memory, which the machines need. {advice}")

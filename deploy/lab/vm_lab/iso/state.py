@@ -11,11 +11,12 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from attrs import asdict, define, field
+import cattrs
+from attrs import asdict, define, field, frozen
 
 from deploy.lab.cluster.locked_file import write_document
 from deploy.lab.vm_lab.iso.errors import Failed
-from deploy.lab.vm_lab.iso.options import Options, Release, Source, Url
+from deploy.lab.vm_lab.iso.options import BootMode, Options, Release, Source, Url
 from deploy.lab.vm_lab.iso.requirements import TEMPORARY_FILES
 
 PROGRESS_FILE = "trial.json"
@@ -23,12 +24,21 @@ IMAGES = "images"
 """The folder in provd's state that no step after the import changes."""
 
 
+@frozen
+class Image:
+    name: str
+    sha256: str
+
+
 @define(kw_only=True)
 class Progress:
     iso: str
+    """What `--iso` has named."""
+    image: Image | None = None
+    """None until the ISO is imported."""
     root_password: str = field(factory=lambda: secrets.token_hex(8))
-    passed: list[str] = field(factory=list)
-    """The keys of the steps."""
+    passed: dict[str, BootMode] = field(factory=dict)
+    """The keys of the steps that have passed, and how their machine has booted."""
     has_unfinished_step: bool = False
     """Whether provd and the machines have to return to their snapshots."""
 
@@ -78,9 +88,10 @@ def open_state(options: Options) -> Iterator[TrialState]:
         stack.enter_context(_locked(directory))
         iso = _identity(options.source)
         progress = _read_progress(file) if file.exists() else Progress(iso=iso)
-        if progress.passed and progress.iso != iso:
+        image = progress.image
+        if image is not None and (progress.iso != iso or options.sha256 not in (None, image.sha256)):
             raise Failed(
-                f"{directory} has a trial of another ISO ({progress.iso}). "
+                f"{directory} has a trial of another ISO: {image.name}, from {progress.iso}. "
                 "Name that ISO again, or set PROVD_STATE_DIR to a new directory"
             )
         progress.iso = iso
@@ -105,8 +116,8 @@ def _locked(directory: Path) -> Iterator[None]:
 
 def _read_progress(file: Path) -> Progress:
     try:
-        return Progress(**json.loads(file.read_text()))
-    except (ValueError, TypeError) as error:
+        return cattrs.structure(json.loads(file.read_text()), Progress)
+    except (ValueError, cattrs.BaseValidationError) as error:
         raise Failed(f"Cannot read {file}. Set PROVD_STATE_DIR to a new directory") from error
 
 

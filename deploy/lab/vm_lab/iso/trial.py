@@ -18,7 +18,6 @@ from deploy.lab.vm_lab.iso.owner import Owner
 from deploy.lab.vm_lab.iso.state import TrialState
 from deploy.lab.vm_lab.iso.timeline import Timeline, duration
 
-IMAGE_STEP = "image"
 STEP_SECONDS = 10 * 3600.0
 """provd's own deadlines come earlier, and name a cause."""
 BOOT_SECONDS = 30 * 60.0
@@ -64,16 +63,35 @@ class Trial:
             ]
         return steps
 
-    async def run(self) -> None:
-        """Run the steps that have not passed yet. Raises one of `EXPECTED`, possibly in a group."""
+    async def run(self) -> list[str]:
+        """Run the steps that have not passed yet, and return lines that say what has passed.
+
+        Raises one of `EXPECTED`, possibly in a group.
+        """
+        progress = self.state.progress
+        earlier = set(progress.passed)
+        boot_mode = self.options.boot_mode
+        if all(progress.passed.get(step.key, boot_mode) is not boot_mode for step in self._steps()):
+            raise Failed(
+                f"All steps have passed in another boot mode, so none is left for {boot_mode}. "
+                "Set PROVD_STATE_DIR to a new directory"
+            )
         async with trio.open_nursery() as nursery:
             nursery.start_soon(self.timeline.remind)
             nursery.start_soon(self._watch_machines)
+            if not self.has_kvm:
+                for machine in self.lab.machines:
+                    nursery.start_soon(self.lab.login.stay_logged_in, machine.address)
             await self._prepare()
             for step in self._steps():
-                if step.key not in self.state.progress.passed:
+                if step.key not in earlier:
                     await self._take(step)
             nursery.cancel_scope.cancel(reason="passed")
+        return [
+            f"  {step.title} (boot mode {progress.passed[step.key]}"
+            f"{', in an earlier run' if step.key in earlier else ''})"
+            for step in self._steps()
+        ]
 
     async def _watch_machines(self) -> None:
         while True:
@@ -87,16 +105,17 @@ class Trial:
         if self.state.progress.has_unfinished_step:
             self.timeline.say("The last step of the former run has not passed, so it begins again.")
             await self._roll_back()
-        if IMAGE_STEP not in self.state.progress.passed:
+        if self.state.progress.image is None:
             self.timeline.begin("import the ISO")
-            name = await import_iso(self.options, self.state.directory, self.lab.provd.token, self.timeline)
-            self.timeline.leave(name)
-            self._record_pass(IMAGE_STEP)
+            image = await import_iso(self.options, self.state.directory, self.lab.provd.token, self.timeline)
+            self.timeline.leave(image.name)
+            self.state.progress.image = image
+            self.state.save()
         if self.installed:
             self.timeline.begin("boot the nodes of the former run")
             await self._boot_nodes()
         self.timeline.step = "start provd"
-        write_configuration(self.state.directory, self.options, has_kvm=self.has_kvm)
+        write_configuration(self.state.directory, self.options, self.lab.loader_dir, has_kvm=self.has_kvm)
         await self.lab.provd.start_provd()
         await self._owner.set_root_password(self.state.progress.root_password)
         self.timeline.say(f"\nDashboard, with a one-time sign-in link: {await self.lab.provd.sign_in_link()}")
@@ -109,10 +128,7 @@ class Trial:
             await step.run()
         if time_limit.cancelled_caught:
             raise Failed(f"Timed out after {duration(STEP_SECONDS)} hours")
-        self._record_pass(step.key)
-
-    def _record_pass(self, key: str) -> None:
-        self.state.progress.passed.append(key)
+        self.state.progress.passed[step.key] = self.options.boot_mode
         self.state.progress.has_unfinished_step = False
         self.state.save()
 

@@ -35,7 +35,7 @@ def mirror(tmp_path):
 
 async def imported(directory, **options):
     (directory / "state").mkdir(mode=0o700, exist_ok=True)
-    return await import_iso(Options(**options), directory, "provd_" + "t" * 43, Timeline())
+    return (await import_iso(Options(**options), directory, "provd_" + "t" * 43, Timeline())).name
 
 
 async def test_a_release_is_its_newest_iso(tmp_path, mirror):

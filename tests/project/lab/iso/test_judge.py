@@ -91,6 +91,7 @@ async def test_a_stopped_corosync_is_named_before_the_lost_quorum_of_the_other_n
         ("pvesm status", STORAGES + "other dir disabled 0 0 0 N/A\n", "other is disabled"),
         ("authorized_keys", KEYS + TEMPORARY_KEY, "still accepts provd's temporary SSH key"),
         ("authorized_keys", KEYS + "ssh-rsa AAAAold root@former\n", "but has: provd, root@former"),
+        ("authorized_keys", KEYS.replace("provd", "root@former"), "but has: root@former"),
         ("authorized_keys", KEYS.rpartition("ssh-ed25519")[0], "but has: none"),
         ("authorized_keys", KEYS.replace("AAAApve2", "AAAAold"), "does not accept the SSH key of pve2"),
     ],

@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from deploy.lab.vm_lab.iso import requirements
-from deploy.lab.vm_lab.iso.errors import Failed
+from deploy.lab.vm_lab.iso.errors import EXPECTED, Failed, cause_of
 from deploy.lab.vm_lab.iso.lab import write_configuration
 from deploy.lab.vm_lab.iso.machine import GIB
 from deploy.lab.vm_lab.iso.options import BootMode, Options, Release, Url, parse_options
@@ -104,7 +104,7 @@ def test_the_workflow_tries_both_releases_each_week_and_blocks_nothing(tmp_path)
 
 @pytest.mark.parametrize("has_kvm", [True, False])
 def test_only_emulation_gets_longer_deadlines(tmp_path, has_kvm):
-    write_configuration(tmp_path, Options(source=Release("9")), has_kvm=has_kvm)
+    write_configuration(tmp_path, Options(source=Release("9")), tmp_path, has_kvm=has_kvm)
     config = load_config(tmp_path / "provisioning.yaml", {})
     assert (config.deadlines == type(config.deadlines)()) == has_kvm
 
@@ -118,6 +118,19 @@ def test_needs_root(monkeypatch):
 def test_names_a_port_in_use():
     with socket.create_server(("127.0.0.1", 0)) as server, pytest.raises(Failed, match="sudo PROVD_PORT="):
         requirements.check_port(server.getsockname()[1])
+
+
+def test_names_an_unusable_directory_for_the_evidence(tmp_path):
+    requirements.check_evidence(tmp_path / "new/evidence")
+    (tmp_path / "file").touch()
+    with pytest.raises(Failed, match="Name another one with --evidence"):
+        requirements.check_evidence(tmp_path / "file/evidence")
+
+
+def test_a_refused_command_is_one_line_with_its_own_message():
+    error = subprocess.CalledProcessError(1, ["ip", "netns", "add", "lan"], "", "Operation not permitted\n")
+    assert isinstance(error, EXPECTED)
+    assert cause_of(ExceptionGroup("", [error])) == "`ip netns add lan` has failed: Operation not permitted"
 
 
 def test_fits_a_computer_with_16_gb():

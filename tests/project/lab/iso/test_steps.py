@@ -1,7 +1,6 @@
 """The order of a trial's steps, its result, and how a kept directory continues, with fake machines."""
 
 from functools import partial
-from pathlib import Path
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
@@ -12,10 +11,11 @@ from attrs import evolve
 from deploy.lab.vm_lab.iso import data_disk, evidence, judge, trial
 from deploy.lab.vm_lab.iso.__main__ import conclude
 from deploy.lab.vm_lab.iso.errors import Failed
-from deploy.lab.vm_lab.iso.options import Options, Release
-from deploy.lab.vm_lab.iso.state import open_state
+from deploy.lab.vm_lab.iso.options import BootMode, Options, Release
+from deploy.lab.vm_lab.iso.state import Image, open_state
 from deploy.lab.vm_lab.iso.timeline import Timeline
 
+CHECKSUM = "ab" * 32
 FIRST = ["install pve1", "judge pve1", "shrink pve1"]
 SECOND = ["snapshot pve1", "install pve2", "judge pve1 pve2", "shrink pve2"]
 BEFORE_BOOT = ["snapshot pve1", "snapshot pve2", "grow pve2"]
@@ -37,11 +37,12 @@ class Bench:
         monkeypatch.setattr(judge, "mark", AsyncMock())
         for check in ("check_rehearsed", "check_rebuilt"):
             monkeypatch.setattr(judge, check, lambda node, _, check=check: self.action(check)(node))
-        monkeypatch.setattr(evidence, "collect", AsyncMock(return_value=Path("evidence")))
+        self.collect = AsyncMock()
+        monkeypatch.setattr(evidence, "collect", self.collect)
 
     async def import_iso(self, *_):
         await self.action("import")()
-        return "proxmox-ve_9.2-1"
+        return Image("proxmox-ve_9.2-1", CHECKSUM)
 
     def action(self, verb):
         async def act(*machines, **_):
@@ -75,6 +76,7 @@ class Bench:
             self.machines = (self.machine("pve1"), self.machine("pve2"))
             provd = AsyncMock(**{"provd.return_value": "the public report", "sign_in_link.return_value": ""})
             lab = SimpleNamespace(provd=provd, machines=self.machines, node=lambda machine: machine)
+            lab.loader_dir = options.state
             return await conclude(
                 trial.Trial(options=options, state=state, lab=lab, timeline=self.timeline, has_kvm=True)
             )
@@ -94,7 +96,8 @@ async def test_installs_one_machine_at_a_time_and_judges_each_step(bench, autoju
     assert await bench.run(rebuild=True)
     assert bench.actions == ["import", *FIRST, *SECOND, *REHEARSAL, *REBUILD]
     assert "  install         2:05\n" in bench.output
-    assert bench.output.endswith("the public report\n\nPASSED after 2:05")
+    assert "the public report\n\nPASSED with proxmox-ve_9.2-1, after 2:05:\n" in bench.output
+    bench.collect.assert_not_awaited()
 
 
 async def test_a_later_run_judges_the_kept_nodes_and_continues(bench):
@@ -102,6 +105,23 @@ async def test_a_later_run_judges_the_kept_nodes_and_continues(bench):
     assert await bench.run(rebuild=True)
     boot = ["power_on pve1", "shrink pve1", "power_on pve2", "shrink pve2", "judge pve1 pve2"]
     assert bench.actions == [*boot, *REHEARSAL, *REBUILD]
+
+
+async def test_a_boot_mode_passes_only_if_a_machine_has_booted_in_it(bench):
+    assert await bench.run()
+    assert not await bench.run(boot_mode=BootMode.ORIGINAL)
+    assert "none is left for original" in bench.output
+    assert await bench.run(boot_mode=BootMode.ORIGINAL, rebuild=True)
+    assert "install pve2, and join it (boot mode auto, in an earlier run)" in bench.output
+    assert bench.output.endswith("rebuild pve2 (boot mode original)")
+
+
+@pytest.mark.parametrize(("sha256", "is_named"), [(None, True), (CHECKSUM, False)])
+async def test_a_file_without_a_checksum_may_be_the_cause(bench, tmp_path, sha256, is_named):
+    (tmp_path / "own.iso").touch()
+    bench.faults["install pve1"] = AsyncMock(side_effect=Failed("unsquashfs has failed"))
+    assert not await bench.run(source=tmp_path / "own.iso", sha256=sha256)
+    assert (f"published one: {CHECKSUM}" in bench.output) is is_named
 
 
 async def test_a_failed_step_is_named_and_begins_again_from_its_snapshots(bench):
@@ -122,7 +142,7 @@ async def test_a_failed_step_is_named_and_begins_again_from_its_snapshots(bench)
     bench.faults = {"install pve1": succeed, "install pve2": fail}
     assert not await bench.run()
     assert 'FAILED at the step "install pve2, and join it", in the state install:\nno quorum' in bench.output
-    assert "Logs, serial output and screenshots: evidence" in bench.output
+    bench.collect.assert_awaited_once()
 
     assert await bench.run()
     assert bench.actions == ["roll_back pve1", "power_on pve1", "shrink pve1", "judge pve1", *SECOND]
@@ -154,8 +174,9 @@ async def test_a_directory_keeps_its_iso_once_that_is_imported(bench):
     bench.faults["import"] = AsyncMock(side_effect=Failed("damaged"))
     assert not await bench.run(source=Release("8"))
     assert await bench.run()
-    with pytest.raises(Failed, match=r"has a trial of another ISO \(release 9\)"):
-        await bench.run(source=Release("8"))
+    for other in ({"source": Release("8")}, {"sha256": "0" * 64}):
+        with pytest.raises(Failed, match=r"has a trial of another ISO: proxmox-ve_9\.2-1, from release 9"):
+            await bench.run(**other)
 
 
 def test_leaves_a_directory_with_other_files_alone(tmp_path):
