@@ -62,6 +62,8 @@ from provd.system.ssh.ssh_client import Completed, Session, connect, learn_host_
 
 LOGIN_SECONDS = 10.0
 """Time limit for the SSH login on one node, before the next one is tried."""
+DESCRIBE_SECONDS = 45.0
+"""Time limit for reading the disks of a node, which may have to spin up."""
 
 NO_KEY = "provd has no SSH key to the cluster: run `provd cluster connect`"
 
@@ -328,7 +330,7 @@ class ClusterAdmin:
         """Read how these guests of one node can migrate. Raises `ClusterFailed` and `SshFailed`."""
         return await read_migrations(self.open_node, node, guests)
 
-    async def machine_of(self, name: str, seconds: float = 10.0) -> Machine | None:
+    async def machine_of(self, name: str, seconds: float = DESCRIBE_SECONDS) -> Machine | None:
         """Read a running node's hardware and disk contents over SSH, within `seconds` after the login.
 
         Returns None if SSH fails or takes too long.

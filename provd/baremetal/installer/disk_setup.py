@@ -15,7 +15,7 @@ from provd.domain.disks.recognition import is_placeholder, is_unique
 from provd.domain.disks.resolution import UnclearDisk
 from provd.domain.disks.selection import DiskSelection
 
-PROPERTIES = ("ID_SERIAL_SHORT", "ID_SERIAL", "DEVLINKS", "ID_WWN_WITH_EXTENSION", "ID_WWN")
+PROPERTIES = ("ID_SERIAL_SHORT", "ID_SERIAL", "DEVLINKS", "ID_WWN_WITH_EXTENSION", "ID_WWN", "ID_SCSI_SERIAL")
 """The udev properties that can identify a disk.
 
 Those with the serial number come first: the WWN of an NVMe drive can change with the kernel.
@@ -84,24 +84,29 @@ def _original_filter(selection: DiskSelection) -> Patterns:
         raise UnclearDisk(f"the boot mode original needs the serial number of each disk, not “{others[0]}”")
     if placeholders := [name for name in selection.names if is_placeholder(name)]:
         raise InexpressibleDisks(f"{placeholders[0]} is a placeholder, which several disks can have")
-    patterns = serial_filter(selection)
-    # udev may spell a serial number otherwise than the live system. The installer then finds no disk, which
-    # costs nothing unless the disk has a system that leaves its cluster with the answer file.
-    is_unseen_by_udev = not all(disk.as_in_udev for disk in selection.chosen)
-    if not selection.chosen or (is_unseen_by_udev and not any(disk.system for disk in selection.chosen)):
-        patterns = _filter_of_serials(selection.names)
-    if not patterns:
+    if serial := _only_serial(selection):
+        # virtio disks have it only in the second, and SAS disks only in the third.
+        return dict.fromkeys(("ID_SERIAL_SHORT", "ID_SERIAL", "ID_SCSI_SERIAL"), serial)
+    if not (patterns := serial_filter(selection)):
         names = ", ".join(selection.names)
         raise InexpressibleDisks(f"in the boot mode original, the answer file cannot select exactly {names}")
     return patterns
 
 
-def _filter_of_serials(serials: Sequence[str]) -> Patterns:
-    """Return a filter for disks of which only the serial numbers are known. Empty if there is none."""
-    if len(serials) == 1:
-        # A virtio disk has its serial number only in the second.
-        return dict.fromkeys(("ID_SERIAL_SHORT", "ID_SERIAL"), serials[0])
-    return _combined([_filters_of_name(serial) for serial in serials])
+def _only_serial(selection: DiskSelection) -> str:
+    """Return the serial number of a single disk whose udev properties provd does not know, else nothing.
+
+    If udev has another one, the installer finds no disk. That is too costly for a node, which leaves its
+    cluster with the answer file.
+    """
+    if len(selection.names) != 1:
+        return ""
+    if not selection.chosen:
+        return selection.names[0]
+    disk = selection.chosen[0]
+    serial = disk.serial_number
+    is_usable = _UNCHANGED.fullmatch(serial) and is_unique(serial, disk, selection.latest.disks)
+    return serial if is_usable and not disk.as_in_udev and not disk.system else ""
 
 
 def _single_filters(patterns: Patterns) -> list[Patterns]:
@@ -156,10 +161,10 @@ def _patterns_of_disk(disk: Disk, among: Sequence[Disk]) -> Patterns:
 def _filters_of_name(name: str) -> list[Patterns]:
     """Return the alternative udev filters for a disk known only by its serial number or /dev/disk/by-id link.
 
-    provd has never seen this disk, so its serial number can be the beginning of another one. Empty for any
-    other kind of name.
+    provd has never seen this disk, so its serial number can be the beginning of another one. Empty for a
+    placeholder, and for any other kind of name.
     """
-    if form_of(name) is NameForm.SERIAL:
+    if form_of(name) is NameForm.SERIAL and not is_placeholder(name):
         return [{"ID_SERIAL_SHORT": name}, {"ID_SERIAL": f"*_{name}", "DEVLINKS": f"*_{name}_1*"}]
     if form_of(name) is not NameForm.LINK:
         return []

@@ -14,6 +14,7 @@ from provd.cluster.ok_to_stop.ceph import ask_ceph, runs_ceph
 from provd.cluster.ok_to_stop.data_locations import Places
 from provd.cluster.ok_to_stop.facts import BackupRules, CephAnswer, Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import NodeView, Votes
+from provd.domain.baremetal.identity import Identity
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.failures import NoAnswer
@@ -72,6 +73,8 @@ class StopFactsReader:
             """Read the node's hardware and the contents of its disks."""
             if (machine := await self.admin.machine_of(node.name)) is not None:
                 answers.update(machine=machine.identity, contents=machine.contents)
+            elif self.admin.key is not None:  # Like a description that has failed: its disks are unknown.
+                answers.update(machine=Identity())
 
         async with trio.open_nursery() as nursery:
             nursery.start_soon(note_places)

@@ -6,7 +6,7 @@ from contextlib import suppress
 from attrs import Factory, evolve, frozen
 
 from provd.domain.baremetal.hardware import Disk
-from provd.domain.disks.contents import in_words
+from provd.domain.disks.contents import RUNNING_SYSTEM, in_words
 from provd.domain.disks.kept import DiskObstacle, NewSystem
 from provd.domain.disks.names import NameForm, form_of, is_emmc_or_sd
 from provd.domain.disks.recognition import find_again, is_called, stable_name
@@ -141,9 +141,11 @@ class DiskSelection:
 
     @property
     def knows_kept_disks(self) -> bool:
-        """Whether provd has read all disks that stay, where an old system can keep a new one from booting."""
-        kept = (disk for disk in self.chosen_from.disks if disk not in self.chosen)
-        return bool(self.chosen) and all(disk.contents is not None for disk in kept)
+        """Whether provd has just read the disks that stay, on the running system that it replaces.
+
+        An old system on such a disk can keep the new one from booting.
+        """
+        return any(RUNNING_SYSTEM in (disk.contents or ()) for disk in self.chosen)
 
     @property
     def is_provisional(self) -> bool:

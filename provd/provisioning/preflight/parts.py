@@ -1,7 +1,5 @@
 """Builds the reader of all facts that a preflight needs."""
 
-from functools import partial
-
 from provd.baremetal.parts import BaremetalParts
 from provd.cluster.parts import ClusterParts
 from provd.host_os.parts import HostOsParts
@@ -15,9 +13,6 @@ from provd.provisioning.preflight.secure_boot_facts import SecureBootReader
 from provd.provisioning.preflight.unknown_systems import UnknownSystems
 from provd.proxmox.parts import ProxmoxParts
 from provd.store.parts import CoreParts
-
-DESCRIBE_SECONDS = 45.0
-"""Time limit for reading each disk of a node, which may have to spin up."""
 
 
 def build_preflight(
@@ -37,7 +32,7 @@ def build_preflight(
         server_types=core.server_types,
         survey=connection.survey,
         refusal=lambda: core.app_state.authority.refusal,
-        machine_of=partial(admin.machine_of, seconds=DESCRIBE_SECONDS),
+        machine_of=admin.machine_of,
         last_guests=connection.last_guests,
         stop_facts_reader=cluster.gate.reader,
         boot_mode=baremetal.installer_access.boot_mode,

@@ -18,7 +18,8 @@ def boot(facts: RebuildFacts) -> Check | None:
     if isinstance(facts.plan, NoPlan) or not erased or not kept:
         return None
     system = new_system(facts, facts.plan)
-    asks = facts.boots_live_system
+    # If the live system gets stuck again, the next boot asks nothing.
+    asks = facts.boots_live_system and not facts.installer.is_live_stuck
     if obstacles := system.obstacles(erased, kept):
         message = " ".join(f"{obstacle.reason}." for obstacle in obstacles)
         if asks and facts.cluster_node is None:

@@ -28,7 +28,8 @@ def boot_mode(facts: RebuildFacts) -> Check | None:
             NAME,
             f"The live system got stuck on {name}. provd tries it once more, because only that can find an "
             "old system on the other disks.",
-            advice=f"If it hangs, reset the machine: the next boot starts the installer directly. {original}",
+            advice="If it hangs, reset the machine: the next boot starts the installer directly, and does "
+            f"not look at those disks. {original}",
         )
     return warning(
         NAME,

@@ -25,6 +25,8 @@ from provd.store.database import Db, Store, now
 
 READ_SECONDS = 30.0
 """Time limit for reading all nodes."""
+SSH_SECONDS = 10.0
+"""It leaves time to ask the API instead."""
 REFRESH_SECONDS = 5.0
 """How long a registration waits for the cluster."""
 PROBE_SECONDS = 5.0
@@ -122,7 +124,7 @@ class NodeMachines:
 
         Raises `ClusterFailed`.
         """
-        machine = await self.admin.machine_of(node.name)
+        machine = await self.admin.machine_of(node.name, SSH_SECONDS)
         if machine is not None and machine.identity.links:
             return evolve(machine.identity, disks=())
         api = await self.connection.api_client(password)

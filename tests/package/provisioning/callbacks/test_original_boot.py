@@ -97,7 +97,7 @@ async def test_the_answer_file_selects_the_disk_by_its_serial_number(parts):
     boot = await Boot.of_rebuild(parts, await register(parts, **ORIGINAL))
     await boot.script()
     selected = tomllib.loads(await boot.answer())["disk-setup"]["filter"]
-    assert selected == {"ID_SERIAL_SHORT": "SYSTEM123", "ID_SERIAL": "SYSTEM123"}
+    assert selected == dict.fromkeys(("ID_SERIAL_SHORT", "ID_SERIAL", "ID_SCSI_SERIAL"), "SYSTEM123")
 
 
 @pytest.mark.parametrize("disk", ["/dev/sda", "system disk", "smallest ssd", "/dev/disk/by-id/ata-SSD_S1234"])

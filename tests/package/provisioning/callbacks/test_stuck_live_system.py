@@ -10,6 +10,7 @@ from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.baremetal.stuck_live_systems import StuckLiveSystems
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.hardware import Disk, Hardware
+from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.errors import DeadlinePassed
 from provd.provisioning.callbacks import disk_reports
 from provd.store.baremetal import hardware
@@ -80,8 +81,8 @@ async def test_only_an_installer_that_the_live_system_has_started_clears_it(
     assert await is_remembered(parts, host) is stays_stuck
 
 
-@pytest.mark.parametrize("known", [None, (SYSTEM, DATA)])
-async def test_the_next_rebuild_needs_the_live_system_for_disks_that_nobody_has_read(parts, known):
+@pytest.mark.parametrize("known", [None, (SYSTEM,), (SYSTEM, evolve(DATA, contents=()))])
+async def test_the_next_rebuild_needs_the_live_system_because_disks_may_have_changed(parts, known):
     host, boot = await after(parts, "live.img")
     await fail(boot)
     await know_disks(parts, host, known)
@@ -92,11 +93,10 @@ async def test_the_next_rebuild_needs_the_live_system_for_disks_that_nobody_has_
     assert await again.initrds() == ["initrd.img", "proxmox.iso"]
 
 
-@pytest.mark.parametrize("known", [(SYSTEM,), (SYSTEM, evolve(DATA, contents=()))])
-async def test_otherwise_it_boots_directly_but_never_in_the_original_mode(parts, known):
+async def test_a_running_node_boots_directly_but_never_in_the_original_mode(parts):
     host, boot = await after(parts, "live.img", "initrd.img", "proxmox.iso")
     await fail(boot)
-    await know_disks(parts, host, known)
+    await know_disks(parts, host, (evolve(SYSTEM, contents=(RUNNING_SYSTEM,)), evolve(DATA, contents=())))
     warning = (await plan(parts, host))["boot mode"]
     assert "boots directly" in warning.message
     assert "--boot-mode original" in warning.advice

@@ -64,6 +64,7 @@ def test_a_node_that_would_not_come_back_is_blocked(facts, words):
     alone = evolve(facts, survey=None)
     assert boot(alone).result is Result.WARNING
     assert boot(with_facts(alone, boot_mode=BootMode.RELAY)).result is Result.BLOCKED
+    assert boot(with_facts(alone, is_live_stuck=True)).result is Result.BLOCKED
 
 
 @pytest.mark.parametrize(

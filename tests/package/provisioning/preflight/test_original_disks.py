@@ -7,6 +7,7 @@ from package.provisioning.preflight.rebuild_facts import GOOD, with_facts
 from provd.baremetal.installer.disk_setup import disk_selector
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.checks import Result
+from provd.domain.disks.resolution import UnclearDisk
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.provisioning.preflight.checks.disks import disks
@@ -57,8 +58,22 @@ def test_serial_numbers_that_the_installer_cannot_tell_apart_are_refused(names, 
 def test_an_inspected_usb_or_sas_disk_is_selected_by_its_serial_number():
     inspected = (evolve(SYSTEM, system=False, as_in_udev=False), DATA)
     assert "It then erases nothing" in check(("SYSTEM123",), inspected).message
-    selection = DiskSelection.shown(("SYSTEM123",), inspected, boots_original=True)
-    assert disk_selector(selection) == {"filter": {"ID_SERIAL_SHORT": "SYSTEM123", "ID_SERIAL": "SYSTEM123"}}
+    selection = DiskSelection.shown(("system123",), inspected, boots_original=True)
+    properties = ("ID_SERIAL_SHORT", "ID_SERIAL", "ID_SCSI_SERIAL")
+    assert disk_selector(selection) == {"filter": dict.fromkeys(properties, "SYSTEM123")}
+
+
+def test_a_mirror_of_such_disks_is_refused_because_its_patterns_could_match_a_third():
+    inspected = tuple(
+        Disk(device=f"/dev/sd{letter}", serial=serial, as_in_udev=False)
+        for letter, serial in zip("abc", ("boot1", "boot2", "old_boot2"), strict=True)
+    )
+    assert check(("boot1", "boot2"), inspected).final
+
+
+def test_no_other_boot_mode_filters_by_a_placeholder_either():
+    with pytest.raises(UnclearDisk):
+        disk_selector(DiskSelection(names=("0123456789ABCDEF",)))
 
 
 def test_a_mirror_of_two_unseen_disks_is_accepted():
