@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -55,7 +56,11 @@ def is_open(path, process):
     return any(link.resolve() == path for link in Path(f"/proc/{process.pid}/fd").iterdir())
 
 
-def test_ctrl_c_leaves_nothing(tmp_path):
+def test_ctrl_c_leaves_nothing(tmp_path, monkeypatch):
+    """Debian's ordinary busybox is linked dynamically, like this one, and cannot be in the live system."""
+    (tmp_path / "bin").mkdir()
+    shutil.copy("/bin/true", tmp_path / "bin/busybox")
+    monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=os.pathsep)
     with booting_trial(tmp_path) as trial:
         os.killpg(trial.pid, signal.SIGINT)
         assert trial.wait() == 130
