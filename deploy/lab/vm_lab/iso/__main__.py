@@ -27,6 +27,8 @@ Warning: no guest starts with KVM on this computer, so the machines are emulated
 Expect 40 minutes or more for each installation.
 With `sudo PROVD_STATE_DIR=DIRECTORY deploy/try …`, a later run continues with the next step."""
 LIVE_SYSTEM_STATES = ("inspection", "pxe_booted")
+ISO_STATES = (*LIVE_SYSTEM_STATES, "installing", "installed")
+"""A damaged ISO fails in one of these."""
 
 
 @define
@@ -115,7 +117,7 @@ def _describe_failure(trial: Trial, cause: str) -> list[str]:
         if str(error) != cause:
             lines.append(str(error))
     is_unproven = isinstance(options.source, Path) and options.sha256 is None and not progress.passed
-    if progress.image is not None and is_unproven:
+    if progress.image is not None and is_unproven and state in ISO_STATES:
         lines.append(
             f"The ISO may be damaged. Compare its SHA-256 with the published one: {progress.image.sha256}"
         )

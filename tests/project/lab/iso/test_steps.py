@@ -116,10 +116,17 @@ async def test_a_boot_mode_passes_only_if_a_machine_has_booted_in_it(bench):
     assert bench.output.endswith("rebuild pve2 (boot mode original)")
 
 
-@pytest.mark.parametrize(("sha256", "is_named"), [(None, True), (CHECKSUM, False)])
-async def test_a_file_without_a_checksum_may_be_the_cause(bench, tmp_path, sha256, is_named):
+@pytest.mark.parametrize(
+    ("sha256", "state", "is_named"),
+    [(None, "installing", True), (CHECKSUM, "installing", False), (None, "joining", False)],
+)
+async def test_a_file_without_a_checksum_may_be_the_cause(bench, tmp_path, sha256, state, is_named):
+    async def fail():
+        bench.timeline.enter(state)
+        raise Failed("it has failed")
+
     (tmp_path / "own.iso").touch()
-    bench.faults["install pve1"] = AsyncMock(side_effect=Failed("unsquashfs has failed"))
+    bench.faults["install pve1"] = fail
     assert not await bench.run(source=tmp_path / "own.iso", sha256=sha256)
     assert (f"published one: {CHECKSUM}" in bench.output) is is_named
 
