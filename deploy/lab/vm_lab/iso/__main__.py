@@ -111,11 +111,14 @@ def _describe_failure(trial: Trial, cause: str) -> list[str]:
     state = trial.timeline.state
     place = f", in the state {state}" if state else ""
     lines = [f'FAILED at the step "{trial.timeline.step}"{place}:', cause]
+    started = [machine for machine in trial.lab.machines if machine.process]
     try:  # Whatever has failed first, a changed disk must not stay unnoticed.
-        judge.check_data_disks([trial.lab.node(machine) for machine in trial.lab.machines if machine.process])
+        judge.check_data_disks([trial.lab.node(machine) for machine in started])
     except Failed as error:
         if str(error) != cause:
             lines.append(str(error))
+    if damage := next(filter(None, (machine.iso_damage for machine in started)), None):
+        return [lines[0], f"The ISO is damaged, so get it again. {damage}", *lines[1:]]
     is_unproven = isinstance(options.source, Path) and options.sha256 is None and not progress.passed
     if progress.image is not None and is_unproven and state in ISO_STATES:
         lines.append(

@@ -63,10 +63,16 @@ class BlankMachine(QemuMachine):
         if not self.on or "KVM internal error" in self.log.read_text(errors="replace"):
             output = self.log.read_text(errors="replace").strip()[-1000:]
             return f"The virtual machine {self.name} has stopped: {output or 'it has switched itself off'}"
-        for line in self.console.splitlines():
-            if "Kernel panic" in line:
-                return f"{self.name} has printed: {line.strip()}"
-        return None
+        return self._quote("Kernel panic")
+
+    @property
+    def iso_damage(self) -> str | None:
+        """The kernel's message about a damaged file system of the ISO, if there is one."""
+        return self._quote("decompression failed, data probably corrupt")
+
+    def _quote(self, words: str) -> str | None:
+        line = next((line for line in self.console.splitlines() if words in line), None)
+        return line and f"{self.name} has printed: {line.strip()}"
 
     async def power_on(self) -> None:
         """Start the machine with the installer's memory. It gets blank disks if it has none."""

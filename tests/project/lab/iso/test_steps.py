@@ -11,6 +11,7 @@ from attrs import evolve
 from deploy.lab.vm_lab.iso import data_disk, evidence, judge, trial
 from deploy.lab.vm_lab.iso.__main__ import conclude
 from deploy.lab.vm_lab.iso.errors import Failed
+from deploy.lab.vm_lab.iso.machine import BlankMachine
 from deploy.lab.vm_lab.iso.options import BootMode, Options, Release
 from deploy.lab.vm_lab.iso.state import Image, open_state
 from deploy.lab.vm_lab.iso.timeline import Timeline
@@ -60,6 +61,7 @@ class Bench:
         machine = SimpleNamespace(
             name=name, directory=directory, failure=None, process=True, read=AsyncMock()
         )
+        machine.iso_damage = None
         machine.data_disk = self.options.state / f"{name}.img"
         data_disk.write(machine.data_disk)
         for method in ("power_on", "shrink", "grow", "take_snapshot", "roll_back"):
@@ -175,6 +177,23 @@ async def test_a_kernel_panic_ends_the_wait_and_a_changed_disk_is_named_too(benc
     assert not await bench.run()
     assert "Kernel panic\nThe second disk of pve1 has another checksum" in bench.output
     assert trio.current_time() <= trial.WATCH_SECONDS
+
+
+async def test_a_damaged_file_system_of_the_iso_is_the_cause_of_its_panic(bench, tmp_path):
+    async def panic():
+        real = BlankMachine(
+            name="pve1", directory=tmp_path, address="", mac="", uuid="", lan=None, tap="", has_kvm=False
+        )
+        assert real.iso_damage is None
+        real.console_file.write_text("SQUASHFS error: xz decompression failed, data probably corrupt\r\n")
+        bench.machines[0].iso_damage = real.iso_damage
+        bench.timeline.enter("pxe_booted")
+        raise Failed("Kernel panic")
+
+    bench.faults["install pve1"] = panic
+    assert not await bench.run()
+    assert "pxe_booted:\nThe ISO is damaged, so get it again. pve1 has printed: SQUASHFS" in bench.output
+    assert "--boot-mode original" not in bench.output
 
 
 async def test_a_directory_keeps_its_iso_once_that_is_imported(bench):
