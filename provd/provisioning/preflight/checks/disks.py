@@ -173,7 +173,10 @@ def _unverified_message(facts: RebuildFacts, selection: DiskSelection) -> str:
             f"{names} will be erased, whatever is on it. provd cannot inspect the machine first, and "
             "any disk may get this name."
         )
-    return f"{names} will be erased, whatever is on it. provd cannot inspect the machine first."
+    return (
+        f"{names} will be erased, whatever is on it. provd cannot inspect the machine first, so unplug any "
+        "other disk that may report the same serial number, as those in one USB enclosure can."
+    )
 
 
 def _doubts(selection: DiskSelection) -> Iterator[str]:

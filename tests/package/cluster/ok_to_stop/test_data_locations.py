@@ -22,6 +22,7 @@ from provd.cluster.ok_to_stop import conditions
 from provd.cluster.ok_to_stop.replies import parse_view, view_command
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain import checks
+from provd.domain.baremetal.identity import Identity
 from provd.domain.checks import Result
 from provd.domain.cluster.cluster import HaService, Task
 from provd.domain.errors import ClusterFailed
@@ -120,6 +121,12 @@ async def test_a_shared_volume_group_may_be_on_a_target_of_the_node(read):
 async def test_a_shared_volume_group_may_be_on_a_disk_that_could_not_be_read(read):
     facts = await read(REBUILD, guest(100, disk("san"), status="stopped"))
     assert recovery_option(REBUILD, evolve(facts, contents={})) == "blocks"
+
+
+@pytest.mark.parametrize("storage", ["data", "tank", "vg", "fast", "pair", "local-lvm"])
+async def test_no_guest_stays_on_a_node_whose_disks_could_not_be_read(read, storage):
+    facts = await read(REBUILD, guest(100, disk(storage), status="stopped"), fixed={100})
+    assert blocked(REBUILD, evolve(facts, machine=Identity(), contents={})) == {"guests": {100}}
 
 
 async def test_a_removed_node_is_not_in_maintenance(read):

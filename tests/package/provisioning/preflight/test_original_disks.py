@@ -78,3 +78,9 @@ def test_no_other_boot_mode_filters_by_a_placeholder_either():
 
 def test_a_mirror_of_two_unseen_disks_is_accepted():
     assert not check(("FIRST123", "SECOND456"), None).blocks
+
+
+def test_the_plan_for_an_unseen_machine_warns_of_disks_with_the_same_serial_number():
+    plan = check(("SYSTEM123",), None)
+    assert plan.result is Result.WARNING
+    assert "the same serial number" in plan.message
