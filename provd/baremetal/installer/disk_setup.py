@@ -170,7 +170,8 @@ def _filters_of_name(name: str) -> list[Patterns]:
         return []
     bus, _, rest = name.removeprefix(BY_ID).partition("-")
     by_link: list[Patterns] = [{"DEVLINKS": f"*{name}*"}] if _COMPLETE_LINK.search(name) else []
-    by_serial = {"ID_SERIAL_SHORT": rest.rpartition("_")[2]}
+    serial = rest.rpartition("_")[2]
+    by_serial: list[Patterns] = [] if is_placeholder(serial) else [{"ID_SERIAL_SHORT": serial}]
     if bus == "wwn":
         return [{"ID_WWN_WITH_EXTENSION": rest}, *by_link]
     if bus == "nvme" and rest.startswith(("eui.", "nvme.", "uuid.")):
@@ -179,7 +180,7 @@ def _filters_of_name(name: str) -> list[Patterns]:
         namespace = "" if re.search("_[0-9]{1,3}$", rest) else "_1"
         return [{"ID_SERIAL": rest + namespace}, {"DEVLINKS": f"*{name}{namespace}*"}]
     if bus == "ata":
-        return [{"ID_SERIAL": rest}, by_serial]
+        return [{"ID_SERIAL": rest}, *by_serial]
     if bus == "virtio" or (bus == "scsi" and rest.startswith("3")):
         return [{"ID_SERIAL": rest}, *by_link]
-    return by_link or [by_serial]
+    return by_link or by_serial

@@ -173,9 +173,11 @@ def _unverified_message(facts: RebuildFacts, selection: DiskSelection) -> str:
             f"{names} will be erased, whatever is on it. provd cannot inspect the machine first, and "
             "any disk may get this name."
         )
+    # The filter for the second disk of a mirror cannot mark the beginning of its serial number.
+    longer = ", or one that contains it" if len(selection.names) > 1 else ""
     return (
         f"{names} will be erased, whatever is on it. provd cannot inspect the machine first, so unplug any "
-        "other disk that may report the same serial number, as those in one USB enclosure can."
+        f"other disk that may report the same serial number{longer}, as those in one USB enclosure can."
     )
 
 

@@ -1,5 +1,6 @@
 """Whether provd could read the system of a node, and what would be erased with it."""
 
+from provd.domain.baremetal.identity import Identity
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.failures import NoAnswer
@@ -50,7 +51,7 @@ def _why_incomplete(facts: RebuildFacts, risks: Risks | NoAnswer) -> str:
     """Return why provd's view of the node's disks and guests is incomplete, or an empty text."""
     if isinstance(risks, NoAnswer):
         return risks.reason
-    if facts.machine is None:
+    if facts.machine in (None, Identity()):
         return "it did not describe its hardware and disks in time"
     if not any(RUNNING_SYSTEM in contents for contents in facts.contents.values()):
         return facts.old_system.disks_unread or "it reported no disk with its running system"

@@ -147,3 +147,7 @@ def test_disks_that_could_not_be_read_block_with_the_reason():
     check = old_system.system(with_facts(READ, contents={}, disks_unread="`pvs` failed"))
     assert check.result is Result.UNKNOWN
     assert "`pvs` failed" in check.message
+
+
+def test_a_node_whose_disks_hang_twice_is_not_said_to_have_reported_them():
+    assert "in time" in old_system.system(evolve(READ, machine=Identity(), contents={})).message

@@ -4,9 +4,10 @@ import pytest
 from attrs import evolve
 
 from package.provisioning.preflight.rebuild_facts import GOOD, with_facts
-from provd.baremetal.installer.disk_setup import disk_selector
+from provd.baremetal.installer.disk_setup import disk_selector, serial_filter
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.checks import Result
+from provd.domain.disks.recognition import is_placeholder
 from provd.domain.disks.resolution import UnclearDisk
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.provisioning.boot_mode import BootMode
@@ -84,3 +85,13 @@ def test_the_plan_for_an_unseen_machine_warns_of_disks_with_the_same_serial_numb
     plan = check(("SYSTEM123",), None)
     assert plan.result is Result.WARNING
     assert "the same serial number" in plan.message
+    assert "or one that contains it" in check(("boot1", "boot2"), None).message
+
+
+@pytest.mark.parametrize(
+    "links",
+    [["scsi-SJMicron_Generic_0123456789ABCDEF"], ["ata-Samsung_SSD_S1ABC", "ata-NoName_SSD_000000000000"]],
+)
+def test_a_link_does_not_become_a_filter_for_its_placeholder(links):
+    patterns = serial_filter(DiskSelection(names=tuple(f"/dev/disk/by-id/{link}" for link in links)))
+    assert not is_placeholder(patterns.get("ID_SERIAL_SHORT", "S1ABC"))
