@@ -29,6 +29,8 @@ PAGE = pages()["two-files"].text
 FILES = dict(re.findall(r"```yaml\n# (\S+)\n(.*?)```", PAGE, re.DOTALL))
 DEFINE, *PREPARE, INSTALL = re.findall(r"```sh\n(.*?)```", PAGE, re.DOTALL)
 START, FOLLOW = INSTALL.split("\n", 1)
+MS_01 = ("enp2s0f0np0", "enp2s0f1np1", "enp87s0", "enp88s0")
+"""The two SFP+ ports and the two RJ45 ports."""
 PRELUDE = f"""set -eo pipefail
 docker() {{ shift 4; {sys.executable} -m "$@"; }}
 """
@@ -44,7 +46,7 @@ def test_the_files_have_only_the_basic_keys():
         "infrastructure": ["base_url", "server_type_map"],
     }
     [server_type] = yaml.safe_load(FILES["server-types.yaml"])["server_types"].values()
-    assert list(server_type) == ["display_name", "boot_disk", "management_nic", "gpu", "hostname_prefix"]
+    assert list(server_type) == ["display_name", "boot_disk", "gpu", "hostname_prefix"]
 
 
 @define
@@ -80,19 +82,25 @@ class Owner:
         return [counter.stem for counter in self.directory.glob("machine/disks/*.wipes")]
 
 
-def write_files(directory):
+def booting_from(port):
+    return [port, *(other for other in MS_01 if other != port)]
+
+
+def write_files(directory, management_nic):
     own_values = {
         "192.168.1.11": CLUSTER_IP,
         "192.168.1.20": "127.0.0.1",
         "FINGERPRINT": Cluster.open(directory / "cluster").fingerprint("pve1"),
         "HASH": ROOT_PASSWORD_HASH,
     }
+    if management_nic:
+        own_values["# management_nic: enp87s0"] = f"management_nic: {management_nic}"
     for name, text in FILES.items():
         (directory / name).write_text(re.sub("|".join(own_values), lambda found: own_values[found[0]], text))
 
 
 @asynccontextmanager
-async def installing(directory, cards):
+async def installing(directory, cards, management_nic=None):
     """Yield an owner who has followed the page until the machine boots."""
     write_programs(directory / "programs")
     environment = {
@@ -108,7 +116,7 @@ async def installing(directory, cards):
         bridge(network, "eno1", "192.168.1.100/24")
         async with network.process(*lab_command, log=directory / "lab.log", env=environment) as lab:
             await appears(lab, directory / "lab.log", "the lab runs")
-            write_files(directory)
+            write_files(directory, management_nic)
             owner = Owner(directory, network, environment, lab)
             async with network.process(*serve, log=directory / "provd.log", env=environment) as owner.daemon:
                 await owner.logged("sign-in")
@@ -123,10 +131,10 @@ async def installing(directory, cards):
 @needs_namespaces
 @needs("jq", "sshd")
 @pytest.mark.parametrize(
-    "cards", [["enp2s0"], ["enp2s0f1np1", "enp2s0f0np0", "enp87s0", "enp88s0"]], ids=lambda cards: cards[0]
+    ("port", "management_nic"), [("enp87s0", None), ("enp88s0", None), ("enp2s0f1np1", "enp2s0")]
 )
-async def test_the_page_leads_to_a_node_in_cluster_and_inventory(tmp_path, cards):
-    async with installing(tmp_path, cards) as owner:
+async def test_the_page_leads_to_a_node_in_cluster_and_inventory(tmp_path, port, management_nic):
+    async with installing(tmp_path, booting_from(port), management_nic) as owner:
         printed = await owner.type(FOLLOW)
         assert printed.splitlines()[-1] == "pve-ms1 is ready"
         assert Cluster.open(tmp_path / "cluster").read().nodes["pve-ms1"].online
@@ -137,7 +145,7 @@ async def test_the_page_leads_to_a_node_in_cluster_and_inventory(tmp_path, cards
 @needs("jq", "sshd")
 async def test_a_machine_that_boots_from_another_card_is_installed_after_the_advice(tmp_path):
     cards = ["enp87s0", "enp2s0f0np0", "enp2s0f1np1", "enp88s0"]
-    async with installing(tmp_path, cards) as owner:
+    async with installing(tmp_path, cards, "enp2s0") as owner:
         refusal = await owner.logged("was rejected: .*")
         assert "remove this optional key" in refusal
         assert [card for card in cards if card not in refusal] == []
