@@ -148,7 +148,11 @@ id="$1" type="$2" source="$3" host="$(hostname | cut -d . -f 1)" config="$r/etc/
 shift 3
 case "$type" in
     zfspool) zfs list "$source" >/dev/null || exit; set -- --pool "$source" "$@" ;;
-    lvm*) vgs "$source" >/dev/null || exit; set -- --vgname "$source" "$@" ;;
+    lvm) vgs "$source" >/dev/null || exit; set -- --vgname "$source" "$@" ;;
+    lvmthin)
+        lvs "$source" >/dev/null || exit
+        set -- --vgname "${source%/*}" --thinpool "${source#*/}" "$@"
+        ;;
     dir)
         [ -d "$r$source" ] || { echo "$source does not exist" >&2; exit 1; }
         ! mountpoint -q "$r$source" || set -- --is_mountpoint yes "$@"
@@ -156,7 +160,15 @@ case "$type" in
         ;;
 esac
 if grep -q "^[a-z]*: $id\\$" "$config"; then
-    nodes="$(awk -v id="$id" '/^[a-z]+: / { ours = $2 == id } ours && $1 == "nodes" { print $2 }' "$config")"
+    option() {
+        awk -v id="$id" -v key="$1" '/^[a-z]+: / { ours = $2 == id } ours && $1 == key { print $2 }' "$config"
+    }
+    pool="$(option vgname)/$(option thinpool)"
+    if [ -n "${pool#*/}" ] && ! lvs "$pool" >/dev/null; then
+        echo "the cluster's storage $id needs the thin pool $pool" >&2
+        exit 1
+    fi
+    nodes="$(option nodes)"
     case ",$nodes," in ,, | *",$host,"*) exit 0 ;; esac
     pvesm set "$id" --nodes "$nodes,$host" >&2 || exit
 else

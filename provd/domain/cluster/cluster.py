@@ -275,6 +275,8 @@ class Storage:
     """The storage below a volume group."""
     pool: str = ""
     """Its dataset or volume group."""
+    thinpool: str = ""
+    """Its thin pool in that volume group."""
     path: str = ""
     directories: Mapping[str, str] = MappingProxyType({})
     """The directories below `path` that have other names than usual, by content."""

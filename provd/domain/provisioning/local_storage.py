@@ -9,6 +9,7 @@ from collections.abc import Iterable, Sequence
 from attrs import frozen
 
 from provd.domain.cluster.cluster import Storage
+from provd.domain.cluster.storage_content import takes_disks_of
 
 
 @frozen
@@ -21,9 +22,14 @@ class LocalStorage:
     """The installer's settings, as options of `pvesm add`."""
     probe: str
     """A command that fails if the system has no place for it."""
+    thinpool: str = ""
 
     def is_defined_by(self, storage: Storage) -> bool:
         """Whether an entry of the cluster means this storage, whatever its name."""
+        return self.has_place_of(storage) and storage.thinpool == self.thinpool
+
+    def has_place_of(self, storage: Storage) -> bool:
+        """Whether an entry of the cluster has this kind and place. It may still mean another thin pool."""
         return storage.kind == self.kind and (storage.pool or storage.path).rstrip("/") == self.place
 
 
@@ -32,7 +38,12 @@ _SUBVOLUME = "/var/lib/pve/local-btrfs"
 
 LOCAL_STORAGES = {
     "lvm": LocalStorage(
-        "local-lvm", "lvmthin", "pve", ("--vgname", "pve", "--thinpool", "data", *_GUESTS), "lvs pve/data"
+        "local-lvm",
+        "lvmthin",
+        "pve",
+        ("--vgname", "pve", "--thinpool", "data", *_GUESTS),
+        "lvs pve/data",
+        thinpool="data",
     ),
     "zfs": LocalStorage(
         "local-zfs",
@@ -70,7 +81,7 @@ def addition(own: LocalStorage, node: str, storages: Sequence[Storage]) -> Stora
         if entry.disabled or any(storage.is_on(node) for storage in entries):
             return None
         return _with_nodes(entry, [*entry.nodes, node])
-    if all(storage.shared or {"images", "rootdir"}.isdisjoint(storage.content) for storage in storages):
+    if all(storage.shared or not _takes_guests(storage) for storage in storages):
         return None
     name = f"{own.id}-{node.lower()}" if any(storage.id == own.id for storage in storages) else own.id
     return StorageChange(name, shlex.join(["pvesm", "add", own.kind, name, *own.options, "--nodes", node]))
@@ -85,10 +96,18 @@ def restriction(storage: Storage, node: str, nodes: Iterable[str]) -> StorageCha
 
 
 def of_other_systems(own: LocalStorage, node: str, storages: Iterable[Storage]) -> list[Storage]:
-    """Return the installer's storages of other file systems that the cluster expects on `node`."""
-    others = [local for local in LOCAL_STORAGES.values() if local != own]
+    """Return the storages that the cluster expects on the system disk of `node`, which lacks them.
+
+    They are the installer's storages of other file systems, and other thin pools in its volume group.
+    """
     enabled = (storage for storage in storages if storage.is_on(node) and not storage.disabled)
-    return [storage for storage in enabled if any(local.is_defined_by(storage) for local in others)]
+    others = (storage for storage in enabled if not own.is_defined_by(storage))
+    installers = LOCAL_STORAGES.values()
+    return [storage for storage in others if any(local.has_place_of(storage) for local in installers)]
+
+
+def _takes_guests(storage: Storage) -> bool:
+    return any(takes_disks_of(kind, ",".join(storage.content)) for kind in ("qemu", "lxc"))
 
 
 def _with_nodes(storage: Storage, nodes: Iterable[str]) -> StorageChange:

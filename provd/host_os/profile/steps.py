@@ -167,7 +167,7 @@ def steps_of(profile: Profile) -> Iterator[SetupStep]:
         source = storage.pool or storage.path or storage.vgname or ""
         options = ["--content", ",".join(storage.content)]
         if storage.thinpool is not None:
-            options += ["--thinpool", storage.thinpool]
+            source += f"/{storage.thinpool}"
         yield SetupStep(
             title=f"storage {storage.id}",
             take=script(scripts.STORAGE, storage.id, storage.type, source, *options),

@@ -160,6 +160,23 @@ async def test_a_node_with_another_file_system_gets_its_storage(world: World) ->
     assert nodes()["local-lvm"] == ["pve1"]
 
 
+async def test_a_node_gets_the_installers_thin_pool_beside_another_one(world: World) -> None:
+    with world.cluster.edit() as state:
+        state.storages[0].content = "iso,backup"
+        options = {"vgname": "pve", "thinpool": "vms"}
+        state.storages.append(
+            Storage(storage="vms", type="lvmthin", content="vm-vol,ct-vol", options=options)
+        )
+    await world.start()
+    await inspect(world, world.machine(2))
+    done = await provd("host", "install", "new", "--yes", "--wait", config=world.lab.configuration)
+    said = " ".join((done.err + done.out).split())
+    assert done.status == 0, said
+    added = world.cluster.read().storages[-1]
+    assert (added.storage, added.nodes) == ("local-lvm", ["new"])
+    assert "new has no vms. To take it away from that node, run `pvesm set vms --nodes pve1`" in said
+
+
 @pytest.mark.simulated
 async def test_a_storage_that_cannot_be_added_is_unfinished_until_a_repair(tmp_path, monkeypatch) -> None:
     async with open_world(tmp_path, trusted=True) as world:

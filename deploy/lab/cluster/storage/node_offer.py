@@ -35,6 +35,7 @@ def definition(storage: Storage) -> dict[str, Any]:
     row = {"storage": storage.storage, "type": storage.type, "content": storage.content}
     if storage.type in ("lvm", "lvmthin"):
         row["vgname"] = "pve" if storage.storage == "local-lvm" else storage.storage
+        row |= {"thinpool": "data"} if storage.type == "lvmthin" else {}
     elif storage.type == "zfspool":
         row["pool"] = "rpool/data" if storage.storage == "local-zfs" else storage.storage
     elif contents.has_files(storage):

@@ -169,6 +169,7 @@ class StorageSettings:
     base: str = ""
     pool: str = ""
     vgname: str = ""
+    thinpool: str = ""
     path: str = ""
     content_dirs: ContentDirs = ""
 
@@ -191,6 +192,7 @@ class StorageSettings:
             export=self.export or share or datastore,
             base=self.base.partition(":")[0],
             pool=self.vgname or self.pool,
+            thinpool=self.thinpool,
             path=self.path.rstrip("/"),
             directories=dict(re.findall(r"(\w+)=/?([^,]+)", self.content_dirs)),
         )

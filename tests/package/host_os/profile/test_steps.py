@@ -192,6 +192,24 @@ async def test_storage_on_what_exists(host: FakeRoot) -> None:
     assert host.read("etc/pve/storage.cfg").count(":") == 3
 
 
+async def test_a_thin_pool_must_exist_and_not_only_its_volume_group(host: FakeRoot) -> None:
+    """That holds for the pool of the profile, and for that of the cluster's entry with the same ID."""
+    host.program("hostname", "echo pve3\n")
+    host.program("pvesm", PVESM)
+    host.program("vgs")
+    host.program("lvs", '[ "$1" = pve/data ]\n')
+    host.put("etc/pve/storage.cfg", "lvmthin: vms\n\tthinpool vms\n\tvgname pve\n\tnodes pve1\n\n")
+    data = ProfileStorage(id="data", vgname="pve", thinpool="data", content=(StorageContent.IMAGES,))
+    with pytest.raises(ProfileFailed):
+        await apply(host, Profile(storage=(evolve(data, thinpool="vms"),)))
+    with pytest.raises(ProfileFailed, match="vms needs the thin pool pve/vms"):
+        await apply(host, Profile(storage=(evolve(data, id="vms"),)))
+    await apply(host, Profile(storage=(data,)))
+    assert [call for call in host.calls() if call.startswith("pvesm")] == [
+        "pvesm add lvmthin data --nodes pve3 --vgname pve --thinpool data --content images"
+    ]
+
+
 async def test_a_certificate_for_the_name_of_the_host(host: FakeRoot) -> None:
     """Ordered once."""
     host.program("hostname", "echo pve3.lab.example\n")

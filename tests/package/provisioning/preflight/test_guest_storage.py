@@ -12,6 +12,7 @@ from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.local_storage import (
     LOCAL_STORAGES,
     addition,
+    of_other_systems,
     restriction,
 )
 from provd.operations.step import Situation
@@ -20,7 +21,7 @@ from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 
-LVM = Storage(id="local-lvm", kind="lvmthin", pool="pve", content=("images",))
+LVM = Storage(id="local-lvm", kind="lvmthin", pool="pve", thinpool="data", content=("images",))
 ZFS = Storage(id="local-zfs", kind="zfspool", pool="rpool/data", content=("images",))
 ADD = "pvesm add zfspool {} --pool rpool/data --sparse 1 --content images,rootdir --nodes new"
 NEW = evolve(seen(storages=(ZFS,)), host=host(hostname="new"))
@@ -34,6 +35,9 @@ NEW = evolve(seen(storages=(ZFS,)), host=host(hostname="new"))
         (evolve(ZFS, pool="tank"), ADD.format("local-zfs-new")),
         (evolve(ZFS, nodes=("pve1",)), "pvesm set local-zfs --nodes new,pve1"),
         (evolve(ZFS, id="fast", nodes=("pve1",)), "pvesm set fast --nodes new,pve1"),
+        (evolve(LVM, content=("vm-vol",)), ADD.format("local-zfs")),
+        (evolve(LVM, content=("ct-vol",)), ADD.format("local-zfs")),
+        (evolve(LVM, content=("vm-state",)), None),
         (ZFS, None),
         (evolve(ZFS, id="fast"), None),
         (evolve(ZFS, nodes=("pve1",), disabled=True), None),
@@ -43,6 +47,23 @@ NEW = evolve(seen(storages=(ZFS,)), host=host(hostname="new"))
 def test_a_place_gets_at_most_one_entry(storage, command):
     change = addition(LOCAL_STORAGES["zfs"], "new", [storage])
     assert (change and change.command) == command
+
+
+@pytest.mark.parametrize(
+    ("name", "nodes", "added", "is_missing"),
+    [
+        ("vms", ("pve1",), "local-lvm", False),
+        ("vms", (), "local-lvm", True),
+        ("local-lvm", (), "local-lvm-new", True),
+    ],
+)
+def test_another_thin_pool_is_not_the_installers(name, nodes, added, is_missing):
+    own = LOCAL_STORAGES["lvm"]
+    other = evolve(LVM, id=name, thinpool="vms", nodes=nodes)
+    assert addition(own, "new", [other]).command.startswith(
+        f"pvesm add lvmthin {added} --vgname pve --thinpool data "
+    )
+    assert of_other_systems(own, "new", [other, LVM]) == [other] * is_missing
 
 
 @pytest.mark.parametrize(
