@@ -8,6 +8,7 @@ import yaml
 from attrs import fields, frozen
 
 from provd.config import yaml_syntax
+from provd.config.dotted_keys import GIVEN_TWICE, Nesting
 from provd.config.yaml_types import Unquoted, typed
 from provd.domain.errors import ConfigError
 from provd.domain.text import input_parser
@@ -54,6 +55,7 @@ class Document:
         self.limit = limit
         self.problems: list[Problem] = []
         self.lines: dict[KeyPath, int] = {(): 1}
+        self.inherited: set[KeyPath] = set()
         text = self.decode(self.read(file))
         node = self.compose(text)
         if not isinstance(node, yaml.MappingNode):
@@ -123,10 +125,12 @@ class Document:
             key = key_node.value
             here = (*path, key)
             if key in values:
-                first = f"is given twice (first on line {self.lines[here]})"
+                first = f"{GIVEN_TWICE} (first on line {self.lines[here]})"
                 self.problems.append(Problem(line, here, first))
                 continue
             self.lines[here] = line
+            if isinstance(key_node, yaml_syntax.InheritedKey):
+                self.inherited.add(here)
             values[key] = self.value(value_node, here)
         return values
 
@@ -162,11 +166,27 @@ class Document:
             path = path[:-1]
         return self.lines[path]
 
+    def nest_keys(self, kind: type[object]) -> None:
+        """Replace the dotted keys of a `kind` with nested ones, in `values` and in `lines`.
+
+        A key that both spellings give is added to `problems`.
+        """
+        nesting = Nesting(self.values, kind, self.inherited)
+        lines = {path: self.line(written) for path, written in nesting.written.items()}
+        for path, again in nesting.repeated:
+            reason = f"{GIVEN_TWICE} (first on line {lines[path]})"
+            self.problems.append(Problem(self.line(again), path, reason))
+        assert isinstance(nesting.value, dict)
+        self.values = nesting.value
+        self.lines = lines
+        self.inherited = set()
+
     def parse(self, kind: type[T]) -> T:
         """Return the values as an instance of `kind`.
 
         Raises one `ConfigError` with a line for every problem.
         """
+        self.nest_keys(kind)
         try:
             result = input_parser.parse(kind, typed(self.values, kind), PARSER)
         except InputErrors as exc:
@@ -180,6 +200,7 @@ class Document:
 
         Raises `ConfigError` for problems of the file itself, such as duplicate keys.
         """
+        self.nest_keys(kind)
         if self.problems:
             raise ConfigError(self.explain())
         return typed(self.values, kind)

@@ -18,6 +18,10 @@ MERGE = "tag:yaml.org,2002:merge"
 Pairs = list[tuple[yaml.Node, yaml.Node]]
 
 
+class InheritedKey(yaml.ScalarNode):
+    """A key that a mapping has from `<<`."""
+
+
 def compose(text: str, limit: int) -> yaml.Node | None:
     """Parse YAML text into a tree of nodes, or None if it is empty. Raises `yaml.YAMLError`.
 
@@ -146,9 +150,16 @@ def merged(pairs: Pairs) -> Pairs:
         raise yaml_error(key.start_mark, "use << once, with mappings: `<<: *name` or `<<: [*one, *other]`")
     seen = {name_of(key) for key, _ in result}
     for source in sources:
-        result += [(key, value) for key, value in source.value if name_of(key) not in seen]
+        result += [(inherited(key), value) for key, value in source.value if name_of(key) not in seen]
         seen.update(name_of(key) for key, _ in source.value)
     return result
+
+
+def inherited(key: yaml.Node) -> yaml.Node:
+    """Return a scalar key as an `InheritedKey`, and any other as it is."""
+    if not isinstance(key, yaml.ScalarNode):
+        return key
+    return InheritedKey(key.tag, key.value, key.start_mark, key.end_mark)
 
 
 def name_of(key: yaml.Node) -> str | None:

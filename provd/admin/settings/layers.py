@@ -34,6 +34,9 @@ class Layers:
     """provisioning.yaml as it was at the start. It is empty if there is no such file."""
     environ: Mapping[str, str]
 
+    def __attrs_post_init__(self) -> None:
+        self.document.nest_keys(Config)
+
     @cached_property
     def _without_examples(self) -> tuple[dict[str, object], list[str]]:
         """The values of the file without those copied from the example, and the keys that were removed."""

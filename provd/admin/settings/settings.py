@@ -12,6 +12,7 @@ from provd.admin.settings.keys import Values, path_of
 from provd.admin.settings.layers import layers_of, stored_types
 from provd.admin.settings.own_address import has_moved, own_addresses, proposed_address, url_at
 from provd.baremetal.installer.plan import plan_or_reason
+from provd.config.dotted_keys import nested
 from provd.config.examples import has_example
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
@@ -252,7 +253,8 @@ class Settings:
                 problems.append((path_of(key), "has a value of the example. Use your own"))
             else:
                 kind = ServerType if path_of(key)[0] == keys.SERVER_TYPES else str
-                stored[key] = typed(json.loads(json.dumps(value)), kind)
+                # Secrets are only found, and so encrypted, under their nested keys.
+                stored[key] = typed(nested(json.loads(json.dumps(value)), kind, path_of(key)), kind)
                 problems += sealing.restore_secrets(key, stored[key], self.stored.get(key))
         if problems:
             raise InputErrors(*problems)

@@ -9,7 +9,15 @@ from urllib.parse import quote
 
 import click
 
-from provd.admin.settings.keys import HEARTBEAT_URL, LISTS, NOTIFY, PUBLIC_URL, is_named
+from provd.admin.settings.keys import (
+    HEARTBEAT_URL,
+    LISTS,
+    NOTIFY,
+    PUBLIC_URL,
+    SERVER_TYPES,
+    is_named,
+    path_of,
+)
 from provd.cli import views
 from provd.cli.client import Client, Json
 from provd.cli.errors import Failed, WrongUse
@@ -62,6 +70,7 @@ def set_value(client: Client, key: str, values: tuple[str, ...], file: IO[bytes]
 
     A list takes several values. server_types.NAME and notify.NAME take a YAML mapping.
     """
+    from provd.config.server_types import ServerType
     from provd.config.yaml_file import LARGEST_FILE, Document
     from provd.system.small_files import decode_text, read_at_most
 
@@ -72,6 +81,8 @@ def set_value(client: Client, key: str, values: tuple[str, ...], file: IO[bytes]
     value: object
     if is_named(key):
         document = Document(Path(file.name if file else key), file or BytesIO(values[0].encode()))
+        if path_of(key)[0] == SERVER_TYPES:
+            document.nest_keys(ServerType)
         value = document.as_json(object)
     else:
         try:

@@ -92,6 +92,7 @@ def _database_despite_errors(file: Path | None, environ: Mapping[str, str]) -> P
     source = file or DEFAULT_CONFIG
     with suppress(ConfigError):
         document = Document(source)
+        document.nest_keys(Config)
         document.values = {"paths": document.values.get("paths")}
         document.problems = []
         return Layers(document, environ).checked_config({}).paths.database

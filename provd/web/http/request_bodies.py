@@ -9,6 +9,7 @@ from attrs import frozen
 from cattrs import override
 from quart import request
 
+from provd.config.dotted_keys import nested
 from provd.config.fields import Country, Disk, Domain, Filesystem, Keyboard, Mailto, Raid, Timezone
 from provd.domain.errors import Invalid
 from provd.domain.hosts import HostOptions, parse_file_name, parse_nodeid, parse_reason
@@ -78,7 +79,7 @@ async def request_body() -> bytes:
 def parse_body(kind: type[T], body: bytes) -> T:
     """Parse a JSON body into `kind`. Raises `BadDocument` for bad JSON, and `Invalid` for bad fields."""
     try:
-        return input_parser.parse(kind, parse_json(body.removeprefix(BOM_UTF8)), PARSER)
+        return input_parser.parse(kind, nested(parse_json(body.removeprefix(BOM_UTF8)), kind), PARSER)
     except InputErrors as exc:
         path, _ = exc.found[0]
         names = tuple(part for part in path if isinstance(part, str))

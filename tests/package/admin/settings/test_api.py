@@ -70,6 +70,7 @@ WRONG = [
     ({"pxe.interface": "eth7", "pxe.subnet": "198.51.100.0/24"}, "pxe.subnet"),
     ({"server.auth": False}, "server.auth"),
     ({"server_types": {}}, "server_types"),
+    ({"server_types.x": {**TYPE, "lvm.maxvz": 1, "lvm": {"maxvz": 2}}}, "server_types.x.lvm.maxvz"),
     ({"server_types.x y": TYPE}, "server_types.x y"),
     ({"server_types.x": {**TYPE, "profile": {"script": "../x"}}}, "server_types.x.profile.script"),
     (
@@ -116,6 +117,28 @@ async def test_only_administrators_see_and_change_settings(opened):
         ):
             body = None if method == "GET" else {}
             assert (await api.call(method, path, body, Role.OPERATE))[0] == 403
+
+
+async def test_a_secret_under_a_dotted_key_is_encrypted(opened, tmp_path):
+    secret = "pve2c-0123456789"
+    async with opened() as api:
+        status, view = await api.change({"server_types.x.1": {**TYPE, "profile.subscription_key": secret}})
+        assert status == 200
+        assert api.parts.server_types.current["x.1"].profile.subscription_key == secret
+        stored = "".join(file.read_text("latin-1") for file in (tmp_path / "state").glob("provd.db*"))
+        assert secret not in json.dumps(view) + stored
+
+
+async def test_dotted_keys_in_the_file_win_over_stored_settings(opened, tmp_path):
+    (tmp_path / "provisioning.yaml").write_text("install.country: at\nnotify.phone.url: ntfy://localhost/a\n")
+    async with opened() as api:
+        assert (await api.change({"install.country": "de"}))[0] == 422
+        assert (await api.change({"install.timezone": "Europe/Vienna"}))[0] == 200
+        assert (api.parts.config.install.country, api.parts.config.install.timezone) == (
+            "at",
+            "Europe/Vienna",
+        )
+        assert (await api.settings())["notify.phone"]["file"].endswith("provisioning.yaml:2")
 
 
 async def test_secrets_are_kept_but_never_shown(opened, tmp_path, caplog):

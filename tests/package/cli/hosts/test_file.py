@@ -64,6 +64,14 @@ def apply(parts, tmp_path):
     return apply
 
 
+async def test_dotted_keys_are_read_and_named_with_their_line(apply):
+    dotted = f"{HOST}  options.country: no\n  options:\n    profile.microcode: no\n"
+    [host] = await apply(dotted)
+    assert (host["options"]["country"], host["options"]["profile"]) == ("no", {"microcode": False})
+    with pytest.raises(ConfigError, match=r"hosts.yaml:7: hosts\[0\].options.nodeid: 'one' is not"):
+        await apply(f"{dotted}  options.nodeid: one\n")
+
+
 async def test_values_arrive_as_typed(apply):
     [host] = await apply(f"""{HOST}\
   serial: 20240917331
