@@ -166,7 +166,11 @@ async def run_parts(
             services.start_soon(running, "the search for shim", parts.baremetal.shim_finder.serve)
             services.start_soon(running, "the record of boot loaders", parts.baremetal.loader_records.serve)
             network_boot = partial(
-                boot_servers.serve, config, parts.baremetal.boot, parts.baremetal.boot_policy
+                boot_servers.serve,
+                config,
+                parts.baremetal.boot,
+                parts.baremetal.boot_policy,
+                parts.app_state.page_signal.notify,
             )
             await services.start(serving, "PXE boot", network_boot)
         services.start_soon(running, "the inventory's outbox", partial(deliver_to_inventory, parts, environ))

@@ -4,7 +4,10 @@ from collections.abc import Iterator, Mapping
 from datetime import timedelta
 from functools import partial
 
+from attrs import evolve
+
 from provd.admin.self_backup.alerts import backup_alerts
+from provd.baremetal.pxe.dhcp import reservation
 from provd.domain.checks import Check, Result, warning
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind, Outcome
@@ -72,6 +75,7 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: of_operations(read(operations.active), reports, now()),
         lambda _: of_maintenance(reports.values(), now()),
         lambda _: _of_own_data(parts),
+        lambda _: _of_dhcp_port(parts),
         lambda _: of_clock(own_checks.clock(parts), is_compared=is_compared),
         lambda _: backup_alerts(parts.admin.self_backup),
         lambda others: of_background_jobs(
@@ -175,6 +179,13 @@ def _of_own_data(parts: Parts) -> Iterator[Finding]:
     for name, check in checks.items():
         if check is not None and check.result is not Result.OK:
             yield Alert(name=name, message=check.message, action=CHECK_PROVD, check=check)
+
+
+def _of_dhcp_port(parts: Parts) -> Iterator[Finding]:
+    """Yield an alert while PXE boot waits for a DHCP server on this machine that does not run."""
+    if parts.baremetal.boot.trouble == reservation.WAITING:
+        action = evolve(CHECK_PROVD, advice=reservation.ADVICE)
+        yield Alert(name="dhcp_server", message=f"{reservation.ABSENT}.", action=action, can_accept=True)
 
 
 def _failed(db: Db, host: Host) -> Alert:

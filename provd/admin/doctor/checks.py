@@ -18,6 +18,7 @@ from provd.admin.doctor.ports import Port, Transport
 from provd.admin.doctor.runner import DoctorProbe, run
 from provd.baremetal.pxe import interfaces
 from provd.baremetal.pxe.dhcp import probe
+from provd.baremetal.pxe.dhcp.reservation import PortReservation
 from provd.baremetal.pxe.ipxe.loaders import load_loaders
 from provd.config.first_start import unconfirmed_network
 from provd.config.provisioning import Config
@@ -188,8 +189,9 @@ def check_ports(environment: Environment) -> Iterable[Check]:
         Port(transport=Transport.UDP, address=address, number=TFTP, purpose="TFTP"),
         *listeners,
     ]
+    is_reserved = PortReservation(environment.config.paths.state_dir).exists
     return [
-        port_checks.check_dhcp_port(dhcp, environment.daemon, environment.pid),
+        port_checks.check_dhcp_port(dhcp, environment.daemon, environment.pid, is_reserved=is_reserved),
         *(port_checks.check_port(port, environment.daemon) for port in others),
     ]
 

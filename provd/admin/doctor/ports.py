@@ -13,8 +13,10 @@ from pathlib import Path
 import psutil
 from attrs import evolve, frozen
 
+from provd.baremetal.pxe.dhcp.reservation import ABSENT, ADVICE
+from provd.baremetal.pxe.dhcp.sockets import bound_addresses
 from provd.baremetal.pxe.interfaces import address_in, find
-from provd.domain.checks import Check, Result, blocked, ok, warning
+from provd.domain.checks import Check, Result, blocked, ok, unknown, warning
 from provd.domain.errors import ConfigError
 from provd.system.installation import how_to_grant, in_docker
 
@@ -104,12 +106,24 @@ def check_port(port: Port, daemon: Collection[int]) -> Check:
     return check_holders(port, holders(port), daemon, certain=outcome == errno.EADDRINUSE)
 
 
-def check_dhcp_port(port: Port, daemon: Collection[int], pid: int) -> Check:
+def check_dhcp_port(port: Port, daemon: Collection[int], pid: int, *, is_reserved: bool) -> Check:
     """Check that provd can receive DHCP on the port: alone, shared with a DHCP server, or on a raw socket.
 
-    `daemon` are provd's process IDs, and `pid` is the process whose capabilities count. See
-    provd/baremetal/pxe/dhcp/sockets.py.
+    `daemon` are provd's process IDs, and `pid` is the process whose capabilities count. A free port is not
+    bound, because a DHCP server may be starting. See provd/baremetal/pxe/dhcp/sockets.py.
     """
+    addresses = bound_addresses(port.number)
+    if is_reserved and not addresses:
+        if has_capability(pid, CAP_NET_RAW):
+            return ok("ports", f"{port} is left to another DHCP server; provd listens on a raw socket.")
+        if addresses is None:
+            message = f"{port} is left to another DHCP server, and provd cannot see whether that runs."
+            return unknown(
+                "ports", message, advice="Let provd read /proc/net: remove ProcSubset=pid from its unit."
+            )
+        return blocked("ports", f"{ABSENT}.", advice=ADVICE)
+    if addresses == []:
+        return ok("ports", f"{port} is free.")
     check = check_port(port, daemon)
     if check.result is not Result.BLOCKED:
         return check

@@ -23,6 +23,8 @@ from provd.baremetal.pxe.capture import PacketRecorder
 from provd.baremetal.pxe.database_policy import HostBootPolicy
 from provd.baremetal.pxe.dhcp import server as dhcp_server
 from provd.baremetal.pxe.dhcp.proxy import BootLocations, Ports
+from provd.baremetal.pxe.dhcp.reservation import PortReservation
+from provd.baremetal.pxe.dhcp.sockets import has_server, holder_of, is_exclusive
 from provd.baremetal.pxe.grub.version import grub_problem
 from provd.baremetal.pxe.ipxe.boot_files import BootFiles
 from provd.baremetal.pxe.ipxe.loaders import Loaders, identify, load_loaders
@@ -30,9 +32,10 @@ from provd.baremetal.pxe.neighbours import Neighbours
 from provd.baremetal.pxe.tftp import server as tftp_server
 from provd.baremetal.pxe.tftp.transfer import Read, TransferOutcome
 from provd.config.provisioning import Config, PxeSection, ServerSection
+from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
-from provd.domain.errors import ConfigError, NotFound, flatten_errors
+from provd.domain.errors import ConfigError, Conflict, NotFound, flatten_errors
 from provd.domain.hosts import HostId, Mac
 from provd.domain.text import wording
 from provd.store.database import now
@@ -62,6 +65,7 @@ class NetworkBoot:
     files: BootFiles
     neighbours: Neighbours
     recorder: PacketRecorder
+    reservation: PortReservation = field(factory=lambda: PortReservation(None))
     dhcp_replies: Counter[str] = field(factory=Counter)
     """The number of DHCP replies by message type, since provd started."""
     tftp_transfers: Counter[str] = field(factory=Counter)
@@ -148,6 +152,7 @@ def open_network_boot(config: Config) -> NetworkBoot:
         files=BootFiles(loaders),
         neighbours=Neighbours(),
         recorder=PacketRecorder(),
+        reservation=PortReservation(config.paths.state_dir),
     )
 
 
@@ -168,19 +173,23 @@ async def serve(
     config: Config,
     boot: NetworkBoot,
     boot_policy: HostBootPolicy,
+    on_change: Callable[[], None] = lambda: None,
     *,
     task_status: trio.TaskStatus[None] = trio.TASK_STATUS_IGNORED,
 ) -> None:
     """Serve DHCP and TFTP until cancelled, whenever the interface has an address in `pxe.subnet`.
 
-    Reports `started` when the servers run, or `boot.trouble` tells why not.
+    Reports `started` when the servers run, or `boot.trouble` tells why not. Calls `on_change` when that
+    changes.
     """
     started = trio.Event()
 
     def report(trouble: str) -> None:
-        if trouble and trouble != boot.trouble:
-            log.warning("PXE boot is waiting: %s", trouble)
-        boot.trouble = trouble
+        if trouble != boot.trouble:
+            if trouble:
+                log.warning("PXE boot is waiting: %s", trouble)
+            boot.trouble = trouble
+            on_change()
         if not started.is_set():
             started.set()
             task_status.started()
@@ -207,13 +216,15 @@ async def serve_at(
 ) -> None:
     """Serve DHCP and TFTP on this address until cancelled. Tries again while a port is in use."""
     while True:
+        released = boot.reservation.released.next()
         try:
             async with trio.open_nursery() as nursery:
                 await nursery.start(open_servers, address.ip, config, boot, boot_policy)
                 report("")
         except* (ConfigError, OSError) as group:
             report(str(flatten_errors(group)[0]))
-        await trio.sleep(RETRY_SECONDS)
+        with trio.move_on_after(RETRY_SECONDS):
+            await released.wait()
 
 
 async def open_servers(
@@ -248,6 +259,7 @@ async def open_servers(
                 recorder=boot.recorder,
                 replies=boot.dhcp_replies,
                 ports=Ports(),
+                reservation=boot.reservation,
             )
         )
         try:
@@ -267,6 +279,25 @@ async def open_servers(
             ) from exc
         log.info("PXE boot on %s, address %s, UDP port 67 %s", interface, address, sharing.value)
         task_status.started()
+
+
+async def forget_dhcp_server(boot: NetworkBoot, app_state: AppState, *, by: str) -> None:
+    """Stop leaving the DHCP port free for another server, if provd does.
+
+    Raises `Conflict` while a server still uses it exclusively, and `StoreError`.
+    """
+    if not boot.reservation.exists:
+        return
+    port = Ports().dhcp
+    if has_server(port) and await is_exclusive(port):
+        raise Conflict(
+            f"UDP port {port} is still used exclusively by {holder_of(port)}. Remove that server first"
+        )
+    message = f"{by} said that the other DHCP server on this machine is gone"
+    await app_state.change(
+        lambda change: change.note(NewActivity(event=Event.SETTINGS_CHANGED, message=message))
+    )
+    await boot.reservation.release()
 
 
 def url_at(server: ServerSection, address: IPv4Address) -> str:

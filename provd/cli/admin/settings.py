@@ -158,6 +158,18 @@ def confirm_network(
     _report_pending(view)
 
 
+@settings.command("forget-dhcp-server")
+@click.pass_obj
+def forget_dhcp_server(client: Client) -> None:
+    """Say that the DHCP server on provd's machine is gone.
+
+    provd leaves UDP port 67 free for a server that has used it exclusively. After this command it takes the
+    port, and such a server cannot start while provd runs.
+    """
+    client.request("DELETE", f"{API}/dhcp-server")
+    click.echo("provd no longer leaves UDP port 67 free for another server", err=True)
+
+
 @settings.command("root-password")
 @click.option("--password-file", "file", type=click.File("rb"), help="Read it from this file; - is stdin.")
 @click.pass_obj

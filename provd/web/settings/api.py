@@ -8,6 +8,7 @@ from quart import Blueprint, Response, g
 
 from provd.admin.settings import keys
 from provd.admin.settings.export import ConfigFile, export
+from provd.baremetal.pxe.boot_servers import forget_dhcp_server
 from provd.domain.text.secrets import Secret
 from provd.parts import Parts
 from provd.web.http.endpoints import Media, endpoint
@@ -41,7 +42,7 @@ class RootPasswordRequest:
 def blueprint(parts: Parts) -> Blueprint:
     """Return the routes below `/api/settings` that show, change and export the settings.
 
-    They also confirm the network, and set the root password of new hosts.
+    They also confirm the network, forget another DHCP server, and set the root password of new hosts.
     """
     api = Blueprint("settings", __name__, url_prefix="/api/settings")
 
@@ -75,6 +76,15 @@ def blueprint(parts: Parts) -> Blueprint:
         }
         await parts.admin.settings.confirm_network(chosen, by=g.actor)
         return settings_view(parts)
+
+    @api.delete("/dhcp-server")
+    @endpoint
+    async def delete_dhcp_server() -> None:
+        """Let provd take UDP port 67, because the DHCP server that has used it exclusively is gone.
+
+        Status 409 while a server still uses it exclusively.
+        """
+        await forget_dhcp_server(parts.baremetal.boot, parts.app_state, by=g.actor)
 
     @api.put("/root-password")
     @endpoint

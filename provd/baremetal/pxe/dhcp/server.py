@@ -29,6 +29,7 @@ from provd.baremetal.pxe.dhcp.proxy import (
     client_info,
     decide,
 )
+from provd.baremetal.pxe.dhcp.reservation import PortReservation
 from provd.baremetal.pxe.dhcp.sockets import DhcpSocket, Sharing, open_boot_server, open_dhcp
 from provd.baremetal.pxe.neighbours import Neighbours
 from provd.baremetal.pxe.udp import Datagram
@@ -174,6 +175,7 @@ async def serve(
     recorder: Recorder,
     ports: Ports,
     replies: Counter[str],
+    reservation: PortReservation,
     task_status: trio.TaskStatus[tuple[ServerAddress, Sharing]] = trio.TASK_STATUS_IGNORED,
 ) -> None:
     """Run the proxy DHCP server until cancelled. Reports "started" when both ports are open.
@@ -193,7 +195,7 @@ async def serve(
         ports=ports,
         replies=replies,
     )
-    dhcp, sharing = await open_dhcp(ports.dhcp)
+    dhcp, sharing = await open_dhcp(ports.dhcp, reservation)
     with closing(dhcp), closing(await open_boot_server(address, ports.boot_server)) as boot_server:
         async with trio.open_nursery() as nursery:
             nursery.start_soon(serve_port, dhcp, DhcpPort.DHCP, responder)

@@ -8,6 +8,8 @@ the exact address, else to the interface, else the one bound last. Therefore:
 - Port shared by another server (dnsmasq with `bind-interfaces`): provd receives broadcasts only. That is
   sufficient on a LAN without relays.
 - Port used exclusively by another server: a raw socket receives copies of the packets. Needs CAP_NET_RAW.
+- Port free, but reserved for a server that has used it exclusively: only the raw socket. Even a short bind
+  could keep that server from starting, so provd reads the kernel's table to see when it is back.
 """
 
 import ctypes
@@ -16,6 +18,7 @@ import struct
 from enum import Enum
 from errno import EACCES, EADDRINUSE, EPERM
 from ipaddress import IPv4Address
+from pathlib import Path
 from typing import Protocol
 
 import psutil
@@ -23,6 +26,7 @@ import trio
 from attrs import evolve, frozen
 
 from provd.baremetal.pxe import udp
+from provd.baremetal.pxe.dhcp.reservation import WAITING, PortReservation
 from provd.baremetal.pxe.udp import Datagram
 from provd.domain.errors import ConfigError
 
@@ -32,6 +36,9 @@ IP_HEADER = 20
 UDP_HEADER = struct.Struct("!HHHH")
 PSEUDO_HEADER = struct.Struct("!4s4sxBH")
 LONGEST_HEADERS = 60 + UDP_HEADER.size
+SOCKET_TABLES = Path("/proc/thread-self/net")
+SETTLE_SECONDS = 0.1
+"""Time for another provd to allow sharing, which it does right after its bind."""
 
 
 class Sharing(Enum):
@@ -39,7 +46,7 @@ class Sharing(Enum):
 
     ALONE = "(exclusive)"
     BROADCASTS = "(shared with another DHCP server, which alone receives relayed requests)"
-    RAW = "(raw socket, because another DHCP server uses the port exclusively)"
+    RAW = "(raw socket, because another DHCP server needs the port exclusively)"
 
 
 class DhcpSocket(Protocol):
@@ -122,27 +129,76 @@ class RawSocket:
         self.sock.close()
 
 
-async def open_dhcp(port: int) -> tuple[DhcpSocket, Sharing]:
+async def open_dhcp(port: int, reservation: PortReservation) -> tuple[DhcpSocket, Sharing]:
     """Open the DHCP port: exclusively, else shared for broadcasts, else as a raw socket.
 
-    Returns the socket, which the caller closes, and which of these it is. Raises `ConfigError`.
+    Reserves it for a server that uses it exclusively. Returns the socket, which the caller closes, and which
+    of these it is. Raises `ConfigError`.
     """
-    try:
-        alone = await udp.open_udp("0.0.0.0", port, broadcast=True)
-    except OSError as exc:
-        if exc.errno != EADDRINUSE:
-            raise port_error(port, exc) from exc
-    else:
+
+    def is_left_free() -> bool:
+        return reservation.exists and not has_server(port)
+
+    if not reservation.exists and (alone := await bind("0.0.0.0", port)):
         alone.setsockopt(stdlib.SOL_SOCKET, stdlib.SO_REUSEADDR, 1)
         return UdpSocket(to_stdlib_socket(alone)), Sharing.ALONE
+    # The other server can stop at any moment, so each step looks again.
+    if not is_left_free() and await is_exclusive(port):
+        await reservation.keep()
+    if not is_left_free() and (shared := await bind("255.255.255.255", port, share=True)):
+        if not is_left_free():
+            return UdpSocket(to_stdlib_socket(shared)), Sharing.BROADCASTS
+        shared.close()
+    if is_left_free():
+        return open_raw(port, WAITING), Sharing.RAW
+    refusal = (
+        f"UDP port {port} is used exclusively by {holder_of(port)}. Let it share the port (dnsmasq: "
+        "bind-interfaces), give provd CAP_NET_RAW, or run provd on another machine"
+    )
+    return open_raw(port, refusal), Sharing.RAW
+
+
+async def bind(address: str, port: int, *, share: bool = False) -> trio.socket.SocketType | None:
+    """Return a socket on this address and port, or None if they are in use. Raises `ConfigError`."""
     try:
-        shared = await udp.open_udp("255.255.255.255", port, broadcast=True, share=True)
+        return await udp.open_udp(address, port, broadcast=True, share=share)
     except OSError as exc:
         if exc.errno != EADDRINUSE:
             raise port_error(port, exc) from exc
-    else:
-        return UdpSocket(to_stdlib_socket(shared)), Sharing.BROADCASTS
-    return open_raw(port), Sharing.RAW
+        return None
+
+
+async def is_exclusive(port: int) -> bool:
+    """Whether a program that uses the port refuses to share it, also if only on one address.
+
+    Call it only for a port that is in use. Raises `ConfigError`.
+    """
+    probe = await bind("0.0.0.0", port, share=True)
+    if probe is None:
+        await trio.sleep(SETTLE_SECONDS)
+        probe = await bind("0.0.0.0", port, share=True) if has_server(port) else None
+    if probe is not None:
+        probe.close()
+    return probe is None
+
+
+def has_server(port: int) -> bool:
+    """Whether a server is known to use the port. A provd that receives only broadcasts there is none."""
+    return any(address != "FFFFFFFF" for address in bound_addresses(port) or ())
+
+
+def bound_addresses(port: int) -> list[str] | None:
+    """Return the hexadecimal address of each UDP socket on the port, without binding it.
+
+    None if the kernel's tables are hidden, as by systemd's ProcSubset=pid.
+    """
+    tables = [SOCKET_TABLES / "udp", *SOCKET_TABLES.glob("udp6")]  # An IPv6 socket can have both families.
+    try:
+        rows = [row for table in tables for row in table.read_text().splitlines()[1:]]
+    except OSError:
+        return None
+    local = (row.split()[1].split(":") for row in rows)
+    return [address for address, number in local if int(number, 16) == port]
 
 
 async def open_boot_server(address: IPv4Address, port: int) -> DhcpSocket:
@@ -164,18 +220,15 @@ def to_stdlib_socket(sock: trio.socket.SocketType) -> stdlib.socket:
     return same
 
 
-def open_raw(port: int) -> RawSocket:
+def open_raw(port: int, refusal: str) -> RawSocket:
     """Open a raw socket that receives copies of the UDP packets for `port`, which another server uses.
 
-    Raises `ConfigError` without CAP_NET_RAW.
+    Raises `ConfigError` with `refusal` without CAP_NET_RAW.
     """
     try:
         sock = trio.socket.socket(stdlib.AF_INET, stdlib.SOCK_RAW, stdlib.IPPROTO_UDP)
     except OSError as exc:
-        raise ConfigError(
-            f"UDP port {port} is used exclusively by {holder_of(port)}. Let it share the port (dnsmasq: "
-            "bind-interfaces), give provd CAP_NET_RAW, or run provd on another machine"
-        ) from exc
+        raise ConfigError(refusal) from exc
     try:
         attach_filter(sock, port)
         udp.prepare(sock, broadcast=True)

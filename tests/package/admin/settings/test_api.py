@@ -114,6 +114,7 @@ async def test_only_administrators_see_and_change_settings(opened):
             ("PATCH", "/api/settings"),
             ("POST", "/api/settings/network"),
             ("PUT", "/api/settings/root-password"),
+            ("DELETE", "/api/settings/dhcp-server"),
         ):
             body = None if method == "GET" else {}
             assert (await api.call(method, path, body, Role.OPERATE))[0] == 403

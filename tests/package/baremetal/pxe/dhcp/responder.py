@@ -13,6 +13,7 @@ from attrs import frozen
 
 from provd.baremetal.pxe.boot_policy import Policy
 from provd.baremetal.pxe.dhcp.proxy import BootLocations, Ports
+from provd.baremetal.pxe.dhcp.reservation import PortReservation
 from provd.baremetal.pxe.dhcp.server import serve
 from provd.baremetal.pxe.neighbours import Neighbours
 from provd.config.provisioning import Unknown
@@ -74,6 +75,7 @@ async def serve_here(
         recorder=NoRecorder(),
         replies=Counter(),
         ports=Ports(),
+        reservation=PortReservation(None),
         task_status=task_status,
     )
 

@@ -22,6 +22,7 @@ from package.baremetal.pxe.dhcp.reply_checker import check_reply
 from package.baremetal.pxe.dhcp.responder import DIRECTIONS
 from provd.baremetal.pxe.boot_policy import Policy
 from provd.baremetal.pxe.dhcp.proxy import DhcpPort, Ports
+from provd.baremetal.pxe.dhcp.reservation import PortReservation
 from provd.baremetal.pxe.dhcp.server import Outgoing, Responder, ServerAddress, serve, serve_port
 from provd.baremetal.pxe.dhcp.sockets import Sharing, open_boot_server, open_dhcp
 from provd.baremetal.pxe.neighbours import Neighbours
@@ -108,6 +109,7 @@ async def world() -> AsyncIterator[World]:
                     recorder=recorder,
                     ports=ports,
                     replies=replies,
+                    reservation=PortReservation(None),
                     task_status=task_status,
                 )
 
@@ -376,6 +378,7 @@ async def refusal(interface: str, subnet: str, ports: Ports) -> str:
             recorder=Recorder(),
             ports=ports,
             replies=Counter(),
+            reservation=PortReservation(None),
         )
     return str(caught.value)
 
@@ -394,7 +397,7 @@ async def test_fails_if_port_4011_is_in_use() -> None:
         ports = Ports(dhcp=free_port(), boot_server=other.getsockname()[1], client=free_port())
         sentence = await refusal("lo", "127.0.0.0/8", ports)
         assert f"UDP port {ports.boot_server} is already in use by " in sentence
-    line, sharing = await open_dhcp(ports.dhcp)
+    line, sharing = await open_dhcp(ports.dhcp, PortReservation(None))
     line.close()
     assert sharing is Sharing.ALONE
     (await open_boot_server(HOME, ports.boot_server)).close()
@@ -403,11 +406,12 @@ async def test_fails_if_port_4011_is_in_use() -> None:
 HELD = """
 import socket, sys, trio
 from provd.domain.errors import ConfigError
+from provd.baremetal.pxe.dhcp.reservation import PortReservation
 from provd.baremetal.pxe.dhcp.sockets import open_dhcp
 held = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 held.bind(("0.0.0.0", int(sys.argv[1])))
 try:
-    print(trio.run(open_dhcp, int(sys.argv[1]))[1])
+    print(trio.run(open_dhcp, int(sys.argv[1]), PortReservation(None))[1])
 except ConfigError as exc:
     print(exc)
 """
