@@ -173,7 +173,8 @@ def _dmi(value: object) -> Dmi:
 
 def _serials(dmi: object) -> tuple[str, ...]:
     """Return the serial numbers of system, mainboard and chassis in the DMI data, without placeholders."""
-    sections = dmi.values() if isinstance(dmi, dict) else ()
+    # The order is fixed, because the first one goes to the inventory.
+    sections = map(dmi.get, ("system", "baseboard", "chassis")) if isinstance(dmi, dict) else ()
     texts = (section.get("serial") for section in sections if isinstance(section, dict))
     return real_serials(map(hardware_name, texts))
 
