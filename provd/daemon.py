@@ -21,7 +21,7 @@ from provd.admin.settings.layers import with_stored
 from provd.baremetal.images.tool_access import ServedFiles
 from provd.baremetal.pxe import boot_servers
 from provd.cluster.guests import temporary_options
-from provd.config.provisioning import Config, read_credential
+from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import InUse, Refused
@@ -31,9 +31,7 @@ from provd.monitoring.health import self_checks
 from provd.monitoring.health.watch import WATCH
 from provd.monitoring.notifications import certificates, pending_updates
 from provd.parts import Parts
-from provd.provisioning.hosts import inventory_outbox
 from provd.provisioning.hosts.hardware_history import NodeHardware
-from provd.proxmox.credentials.files import credentials_dir
 from provd.recovery.repair.late_downloads import LateDownloads
 from provd.recovery.repair.old_systems import OldSystems
 from provd.status.alerts import findings_of
@@ -49,7 +47,6 @@ from provd.store.retry import until_available
 from provd.store.run_marker import RunMarker, StateDoubt, runtime_dir
 from provd.system import systemd
 from provd.system.http import certificate, local_socket
-from provd.system.http.http_client import open_client
 from provd.system.runtime import REAL, Runtime
 from provd.web import extension
 from provd.web.admin.running import reload_blocker
@@ -173,7 +170,7 @@ async def run_parts(
                 parts.app_state.page_signal.notify,
             )
             await services.start(serving, "PXE boot", network_boot)
-        services.start_soon(running, "the inventory's outbox", partial(deliver_to_inventory, parts, environ))
+        services.start_soon(running, "the inventory's outbox", parts.provisioning.inventory.serve)
         services.start_soon(running, "the cluster watch", parts.monitoring.cluster_monitor.serve)
         services.start_soon(running, "the watch of the nodes", parts.monitoring.node_watch.serve)
         services.start_soon(running, "the list of guests", parts.monitoring.node_watch.guests.serve)
@@ -307,20 +304,6 @@ async def report_server_types(parts: Parts) -> None:
             level=Level.ERROR,
         )
     await parts.app_state.note(new_activity)
-
-
-async def deliver_to_inventory(parts: Parts, environ: Mapping[str, str]) -> None:
-    """Send the outbox to the external inventory until cancelled. It returns at once if none is configured."""
-    section = parts.config.infrastructure
-    if not section.base_url:
-        return
-    token = read_credential(
-        parts.config.credentials.infrastructure_token_file,
-        "infrastructure-token",
-        credentials_dir(environ),
-    )
-    async with open_client() as client:
-        await inventory_outbox.serve(parts.app_state, section, token, client)
 
 
 async def resume_operations(

@@ -99,6 +99,13 @@ infrastructure:
   #server_type_map:
   #  compute: 3
   #  gpu: 7
+  # The header that carries the token.
+  #token_header: "Authorization: Bearer {token}"
+  # The requests of a service with an API of its own, such as NetBox. `provd manual inventory` has examples.
+  #find:
+  #create:
+  #update:
+  #remove:
 
 # A machine that provd does not know joins the cluster only after an operator has confirmed it, or if its serial
 # number was entered at registration. trust-first-use: it joins at once, for closed labs.

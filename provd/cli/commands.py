@@ -27,6 +27,7 @@ SOURCES = {
     "attention": "monitoring.attention:attention",
     "host": "hosts.hosts:host",
     "host edit": "hosts.edit:edit",
+    "host inventory": "hosts.inventory:inventory",
     "host inspect": "provisioning.add:inspect",
     "host install": "provisioning.add:install",
     "host sheet": "provisioning.manual_install:sheet",

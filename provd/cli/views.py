@@ -61,6 +61,7 @@ if TYPE_CHECKING:
     from provd.web.hosts.declared_hosts import HostChangeView as HostChangeView
     from provd.web.hosts.declared_hosts import PlanView as PlanView
     from provd.web.hosts.host_views import DelayView as DelayView
+    from provd.web.hosts.inventory import InventoryRequestsView as InventoryRequestsView
     from provd.web.hosts.machine_questions import MachineView as MachineView
     from provd.web.hosts.running_system import GuestView as GuestView
     from provd.web.hosts.running_system import SystemStatus as SystemStatus

@@ -171,13 +171,6 @@ def user_name(name: str) -> str:
     return name
 
 
-def inventory_id(value: object) -> str:
-    """Validate an ID of the inventory service, which must be printable text."""
-    if not isinstance(value, str) or not value.isprintable():
-        raise Invalid("must be the inventory's id: text or a whole number")
-    return value
-
-
 def duration(value: object) -> float:
     """Parse `90s`, `30 min`, `1h30m` or a plain number into seconds, above zero and at most a week."""
     match = DURATION.fullmatch(re.sub(r"^[0-9.]+$", r"\g<0>s", str(value).strip().lower()))

@@ -36,12 +36,12 @@ from provd.config.fields import (
     guest_id,
     host_header,
     interface_name,
-    inventory_id,
     machine_address,
     on_or_off,
     show_duration,
     user_name,
 )
+from provd.config.inventory import InfrastructureSection, Numeral
 from provd.config.notify import HeartbeatSection, NotifyTarget
 from provd.config.yaml_file import Document
 from provd.domain.baremetal.architectures import Architecture
@@ -249,16 +249,6 @@ class CredentialsSection:
     """A file with the inventory service's token. None: the systemd credential `infrastructure-token`."""
     root_ssh_keys: tuple[Annotated[str, parse_ssh_public_key], ...] = ()
     """Public SSH keys for root on new hosts. A join removes them, so use `profile.ssh_keys` for nodes."""
-
-
-@frozen(kw_only=True)
-class InfrastructureSection:
-    """The section `infrastructure`: the external inventory service."""
-
-    base_url: WebUrl = ""
-    """The URL of the inventory service. Empty: there is none."""
-    server_type_map: Mapping[str, Annotated[str, inventory_id]] = MappingProxyType({})
-    """The inventory's ID for each server type. Hosts of other types are not registered there."""
 
 
 @frozen(kw_only=True)
@@ -512,6 +502,8 @@ def show_value(_: object, __: object, value: object) -> object:
             return list(value)
         case Mapping():
             return {str(key): item for key, item in value.items()}
+        case Numeral():
+            return int(value)
         case StrEnum():
             return str(value)
     return value

@@ -17,6 +17,9 @@ BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, 
 NUMBER = re.compile(r"[-+]?(0|[1-9][0-9]{0,17})")
 """A whole number without leading zeros, which may mean an octal number."""
 
+AS_WRITTEN = object()
+"""Annotates a field whose parser function tells `Unquoted` text from other text itself."""
+
 Kinds = tuple[Any, ...]
 
 
@@ -34,6 +37,8 @@ def typed(value: object, kind: Any) -> object:
 
 def convert(value: object, kinds: Kinds) -> object:
     """Convert text to an integer or boolean where a type in `kinds` expects it, also in dicts and lists."""
+    if AS_WRITTEN in kinds:
+        return value
     match value:
         case dict():
             fields = field_kinds(kinds)
@@ -63,6 +68,8 @@ def alternatives(kind: Any) -> Iterator[Any]:
     if get_origin(kind) in (Union, UnionType):
         for option in get_args(kind):
             yield from alternatives(option)
+    elif AS_WRITTEN in getattr(kind, "__metadata__", ()):
+        yield AS_WRITTEN
     elif get_origin(kind) is Annotated:
         accepted = accepted_by(kind)
         yield from alternatives(accepted)

@@ -205,6 +205,18 @@ class InventoryFailed(OutsideFailed):
     """The inventory request failed. provd retries it, and the operation does not fail."""
 
 
+class RegistrationFailed(InventoryFailed):
+    """A request to the inventory has failed. If `permanent` is true, repeating it does not help.
+
+    `may_have_acted` is false only if the service has provably changed nothing.
+    """
+
+    def __init__(self, message: str, *, permanent: bool, may_have_acted: bool = False) -> None:
+        super().__init__(message)
+        self.permanent = permanent
+        self.may_have_acted = may_have_acted
+
+
 class NotificationFailed(OutsideFailed):
     """A notification was not delivered. provd retries it."""
 

@@ -11,7 +11,7 @@ from provd.provisioning.add.create_cluster import ClusterCreator
 from provd.provisioning.add.start import MachineAdder
 from provd.provisioning.callbacks.parts import Callbacks
 from provd.provisioning.hosts.import_nodes import NodeImporter
-from provd.provisioning.hosts.inventory import InventoryRemoval
+from provd.provisioning.hosts.inventory_outbox import InventoryOutbox
 from provd.provisioning.hosts.register import HostRegistry
 from provd.provisioning.manual_install.start import SystemAdder
 from provd.provisioning.manual_install.target import ManualInstallReader
@@ -37,6 +37,7 @@ class ProvisioningParts:
 
     registry: HostRegistry
     node_importer: NodeImporter
+    inventory: InventoryOutbox
     preflight: Preflight
     callbacks: Callbacks
     manual_install_reader: ManualInstallReader
@@ -81,9 +82,8 @@ class ProvisioningParts:
             installer_access=installer_access,
             live_images=live_images,
         )
-        engine.services.add(
-            LastCheck(preflight), disk_wipe, selftest_machines, InventoryRemoval(config, core.environ)
-        )
+        inventory = InventoryOutbox(config, core.environ, app_state)
+        engine.services.add(LastCheck(preflight), disk_wipe, selftest_machines, inventory)
         rebuilds = RebuildStarter(
             access=access,
             admin=proxmox.admin,
@@ -108,6 +108,7 @@ class ProvisioningParts:
                 app_state=app_state,
                 settings=settings,
             ),
+            inventory=inventory,
             preflight=preflight,
             callbacks=Callbacks.build(core, proxmox, operations, baremetal),
             manual_install_reader=manual_install_reader,

@@ -14,6 +14,7 @@ from provd.admin.doctor import addresses, storage
 from provd.admin.doctor import dhcp as dhcp_checks
 from provd.admin.doctor import ports as port_checks
 from provd.admin.doctor.clock import check_clock
+from provd.admin.doctor.inventory import check_inventory
 from provd.admin.doctor.ports import Port, Transport
 from provd.admin.doctor.runner import DoctorProbe, run
 from provd.baremetal.pxe import interfaces
@@ -95,6 +96,7 @@ async def examine(
         DoctorProbe(name="server.public_url", seconds=REMOTE, run=partial(check_public_url, environment)),
         DoctorProbe(name="server.image_url", seconds=REMOTE, run=partial(check_image_url, environment)),
         DoctorProbe(name="cluster", seconds=REMOTE, run=partial(check_cluster, config)),
+        DoctorProbe(name="inventory", seconds=REMOTE, run=partial(check_inventory, config, environ)),
         brief(name="clock", run=local(check_own_clock)),
         brief(
             name="credentials",

@@ -117,7 +117,7 @@ ROOT_SECTIONS = (
 
 HOST_JOBS = {
     "Look": ("list", "show", "hardware"),
-    "Set up": ("register", "edit"),
+    "Set up": ("register", "edit", "inventory"),
     "Install": ("install", "inspect", "sheet", "join", "rebuild", "move", "retry", "cancel"),
     "Update": ("update", "restart", "maintenance"),
     "Recover": (

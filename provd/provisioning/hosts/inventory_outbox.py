@@ -1,44 +1,52 @@
-"""Registers ready hosts in the inventory, with retries. Errors never affect the host itself."""
+"""Registers ready hosts in the inventory, with retries, and removes them. Errors never affect a host."""
 
+import re
+from collections.abc import AsyncIterator, Iterator, Mapping
+from contextlib import asynccontextmanager
 from datetime import timedelta
+from functools import partial
 
 import trio
+from attrs import field, frozen
 
-from provd.config.provisioning import InfrastructureSection
+from provd.config.inventory import InfrastructureSection
+from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.errors import InventoryFailed
-from provd.domain.hosts import Host
+from provd.domain.errors import Conflict, Invalid, InventoryFailed, Problem
+from provd.domain.hosts import Host, HostId
+from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
-from provd.domain.text.secrets import Secret
-from provd.provisioning.hosts.inventory import Registration, hardware_id_of, register
-from provd.store import inventory_outbox
-from provd.store.database import now
+from provd.inventory.client import InventoryClient, open_inventory
+from provd.inventory.requests import Values, hardware_id_of, preview, values_of
+from provd.provisioning.hosts.inventory import Registration, register, unregister
+from provd.provisioning.hosts.inventory_entry import HostEntry, identified, service_of
+from provd.store import hosts, inventory_entries, inventory_outbox
+from provd.store.baremetal import identities
+from provd.store.database import Db, now
 from provd.store.host_changes import AppState, Change
 from provd.store.inventory_outbox import PendingRegistration
 from provd.store.retry import retry_delay
-from provd.system.http.http_client import AsyncClient
 
 ATTEMPT_SECONDS = 60.0
-"""Time limit for one request, so that a slow one does not delay the others."""
+"""Time limit for the requests about one host, so that a slow one does not delay the others."""
 
 
-def put(change: Change, section: InfrastructureSection, host: Host, operation: Operation) -> None:
+def put(change: Change, section: InfrastructureSection, host: Host, operation: Operation | None) -> None:
     """Queue the registration of a host in the inventory, in the same transaction that makes it ready.
 
     It does nothing without an inventory, and only logs a warning if the server type is not mapped.
     """
     if not section.base_url:
         return
-    type_id = section.server_type_map.get(host.server_type)
-    if type_id is None:
+    operation_id = operation.id if operation else None
+    if not section.accepts(host.server_type):
         change.note(
             NewActivity(
                 event=Event.INVENTORY_SKIPPED,
-                message="not registered in the inventory: infrastructure.server_type_map has no entry for"
-                f" {host.server_type!r}",
+                message=f"not registered in the inventory: {_unmapped(host)}",
                 level=Level.WARNING,
                 host_id=host.id,
-                operation_id=operation.id,
+                operation_id=operation_id,
             )
         )
         return
@@ -50,84 +58,206 @@ def put(change: Change, section: InfrastructureSection, host: Host, operation: O
             hostname=host.hostname,
             ip=str(host.ip),
             mac=str(host.mac),
-            server_type_id=type_id,
-            operation_id=operation.id,
+            server_type_id=str(section.server_type_map.get(host.server_type, "")),
+            operation_id=operation_id,
             next_try_at=change.at,
         ),
     )
 
 
-async def serve(
-    app_state: AppState, section: InfrastructureSection, token: Secret | None, client: AsyncClient
-) -> None:
-    """Send due registrations until cancelled. Failed ones stay in the database.
-
-    A start of provd retries all of them at once with short delays, because the cause is often fixed by then.
-    """
-    await app_state.store.write(lambda db: inventory_outbox.retry_all(db, now()))
-    while True:
-        changed = app_state.change_signal.next()
-        waiting = app_state.store.read(inventory_outbox.everything)
-        due = [pending for pending in waiting if pending.next_try_at <= now()]
-        if due:
-            await _deliver(app_state, section, token, client, due[0])
-            continue
-        pause = max(0.0, (waiting[0].next_try_at - now()).total_seconds()) if waiting else float("inf")
-        with trio.move_on_after(pause):
-            await changed.wait()
+def _unmapped(host: Host) -> str:
+    return f"infrastructure.server_type_map has no entry for {host.server_type!r}"
 
 
-async def _deliver(
-    app_state: AppState,
-    section: InfrastructureSection,
-    token: Secret | None,
-    client: AsyncClient,
-    pending: PendingRegistration,
-) -> None:
-    """Send one queued registration, and then remove it from the outbox or schedule its retry."""
-    registration = Registration(
-        hardware_id=pending.hardware_id,
-        hostname=pending.hostname,
-        ip=pending.ip,
-        mac=pending.mac,
-        server_type_id=pending.server_type_id,
-    )
-    error = f"the inventory at {section.base_url} took more than {round(ATTEMPT_SECONDS)} s to answer"
-    with trio.move_on_after(ATTEMPT_SECONDS):
+@frozen(kw_only=True)
+class InventoryChoice:
+    """What the owner knows about the entry of a host. Without either, provd uses what it knows itself."""
+
+    id: str | None = None
+    """The host has the entry with this ID. Only without `infrastructure.find`."""
+    create: bool = False
+    """Forget its entry, and create one unless `find` has a match."""
+
+    def validation_errors(self) -> Iterator[Problem]:
+        """Yield the key and reason if both are given."""
+        if self.id is not None and self.create:
+            yield ("id",), "contradicts create: send only one of them"
+
+
+@frozen(eq=False)
+class InventoryOutbox:
+    """Sends the requests about hosts to the inventory service of the configuration, one host at a time."""
+
+    _config: Config
+    _environ: Mapping[str, str] = field(repr=False)
+    _app_state: AppState
+    _lock: trio.Lock = field(factory=trio.Lock, init=False)
+
+    async def serve(self) -> None:
+        """Send due registrations until cancelled. It returns at once if no inventory is configured.
+
+        Failed ones stay in the database. A start of provd retries all of them at once with short delays,
+        because the cause is often fixed by then.
+        """
+        if not self._config.infrastructure.base_url:
+            return
+        store = self._app_state.store
+        await store.write(lambda db: inventory_outbox.retry_all(db, now()))
+        while True:
+            async with self._lock:
+                changed = self._app_state.change_signal.next()
+                waiting = store.read(inventory_outbox.everything)
+                if waiting and waiting[0].next_try_at <= now():
+                    await self._deliver(waiting[0])
+                    continue
+            pause = max(0.0, (waiting[0].next_try_at - now()).total_seconds()) if waiting else float("inf")
+            with trio.move_on_after(pause):
+                await changed.wait()
+
+    def preview(self, host_id: HostId) -> Mapping[str, str]:
+        """Return the requests about a host, by their key. Raises `Conflict` if it is not registered there."""
+        section = self._config.infrastructure
+        host = self._app_state.host(host_id)
+        if not section.base_url:
+            raise Conflict("no inventory is configured: set infrastructure.base_url")
+        if not section.accepts(host.server_type):
+            raise Conflict(f"{_unmapped(host)}. Add it, and restart provd")
+        values = dict(self._values(host))
+        if host.hardware_id is None:
+            del values["hardware_id"], values["ip"]
+        entry = self._app_state.store.read(lambda db: inventory_entries.get(db, host_id))
+        if section.create and entry and entry.id is not None and entry.service == service_of(section):
+            values["id"] = entry.id
+        return preview(section, values)
+
+    async def send_now(self, host_id: HostId, choice: InventoryChoice, by: str) -> None:
+        """Queue the registration of a host, and make the first attempt.
+
+        Raises `Conflict` and `Invalid` before it changes anything, and `InventoryFailed` for the attempt.
+        """
+
+        def write(change: Change) -> PendingRegistration | None:
+            host = hosts.get(change.db, host_id)
+            if host.state is not State.READY or host.hardware_id is None:
+                raise Conflict(f"provd registers {host.hostname} when it has installed or rebuilt it")
+            if choice.id is not None:
+                self._assign(change.db, host, choice.id)
+            elif choice.create:
+                inventory_entries.put(change.db, host_id, None)
+            put(change, self._config.infrastructure, host, None)
+            entry = " as a new entry" if choice.create else f" as the entry {choice.id}" if choice.id else ""
+            message = f"queued for the inventory{entry} by {by}"
+            change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
+            return inventory_outbox.of_host(change.db, host_id)
+
+        async with self._lock:
+            pending = await self._app_state.change(write)
+            if pending is not None and (error := await self._deliver(pending)):
+                raise InventoryFailed(error)
+
+    async def remove(self, host: Host) -> str:
+        """Delete the host's entry from the inventory, if one is configured, and return a message for the log.
+
+        Raises `InventoryFailed`.
+        """
+        if not self._config.infrastructure.base_url:
+            return "no inventory is configured"
+        async with self._lock:
+            # A retry would create the entry again.
+            await self._app_state.store.write(lambda db: inventory_outbox.delivered(db, host.id))
+            async with self._attempt() as client:
+                if self._config.infrastructure.create is not None:
+                    return await self._entry(client, host).remove()
+                hardware_id = hardware_id_of(host)
+                await unregister(client.http, client.base_url, client.token, hardware_id, client.token_header)
+        return f"removed {host.hostname} from the inventory"
+
+    def _assign(self, db: Db, host: Host, text: str) -> None:
+        """Save the ID that the owner has looked up. Raises `Invalid` if provd must not use it."""
+        section = self._config.infrastructure
+        if section.create is None or section.find is not None:
+            raise Invalid("is only for requests with infrastructure.create and without find", "id")
+        entry_id = int(text) if re.fullmatch("0|[1-9][0-9]{0,17}", text) else text
+        service = service_of(section)
+        for other in inventory_entries.other_hosts(db, host.id, service, entry_id).values():
+            raise Invalid(f"the entry {text} belongs to the host {other}", "id")
+        entry = identified(inventory_entries.get(db, host.id), service, entry_id, self._values(host))
+        inventory_entries.put(db, host.id, entry)
+
+    @asynccontextmanager
+    async def _attempt(self) -> AsyncIterator[InventoryClient]:
+        """Open a client for a limited time. Raises `InventoryFailed` when that is over."""
+        with trio.move_on_after(ATTEMPT_SECONDS) as scope:
+            async with open_inventory(self._config, self._environ) as client:
+                yield client
+        if scope.cancelled_caught:
+            url = self._config.infrastructure.base_url
+            raise InventoryFailed(
+                f"the inventory at {url} took more than {round(ATTEMPT_SECONDS)} s to answer"
+            )
+
+    def _values(self, host: Host) -> Values:
+        identity = self._app_state.store.read(lambda db: identities.get(db, host.id))
+        return values_of(self._config.infrastructure, host, identity.known)
+
+    def _entry(self, client: InventoryClient, host: Host) -> HostEntry:
+        return HostEntry(self._config.infrastructure, client, self._app_state.store, host, self._values(host))
+
+    async def _deliver(self, pending: PendingRegistration) -> str:
+        """Send one queued registration, and record the result. Return the error, or an empty text."""
+        error = ""
         try:
-            await register(client, section.base_url, token, registration)
-            error = ""
+            await self._register(pending)
         except InventoryFailed as exc:
             error = str(exc)
+        await self._app_state.change(partial(_record, pending, error))
+        return error
 
-    def write(change: Change) -> None:
-        """Record and log the result of the attempt, unless the queued entry has changed meanwhile."""
-        if inventory_outbox.of_host(change.db, pending.host_id) != pending:
-            return  # the host was removed, or queued again, in the meantime
-        if not error:
-            inventory_outbox.delivered(change.db, pending.host_id)
-            message = f"{pending.hostname} is in the inventory"
-            event = Event.INVENTORY_TOLD
-            level = Level.INFO
-        else:
-            delay = timedelta(seconds=retry_delay(pending.attempts + 1))
-            inventory_outbox.failed(change.db, pending.host_id, error, change.at + delay)
-            message = (
-                "not registered in the inventory yet, next attempt in "
-                f"{round(delay.total_seconds())} s: {error}"
-            )
-            event = Event.INVENTORY_PENDING
-            level = Level.WARNING
-        # Log each error once. The outbox has the number of attempts.
-        if error != pending.last_error or not error:
-            change.note(
-                NewActivity(
-                    event=event,
-                    message=message,
-                    level=level,
-                    host_id=pending.host_id,
-                    operation_id=pending.operation_id,
+    async def _register(self, pending: PendingRegistration) -> None:
+        """Send a registration. Described requests get the values that the host has now."""
+        section = self._config.infrastructure
+        host = self._app_state.host(pending.host_id)
+        async with self._attempt() as client:
+            if section.create is None:
+                registration = Registration(
+                    hardware_id=pending.hardware_id,
+                    hostname=pending.hostname,
+                    ip=pending.ip,
+                    mac=pending.mac,
+                    server_type_id=pending.server_type_id,
                 )
-            )
+                await register(client.http, client.base_url, client.token, registration, client.token_header)
+            elif section.accepts(host.server_type):
+                await self._entry(client, host).register()
+            else:
+                raise InventoryFailed(f"{_unmapped(host)}. Add it, and restart provd")
 
-    await app_state.change(write)
+
+def _record(pending: PendingRegistration, error: str, change: Change) -> None:
+    """Record and log the result of an attempt, unless the queued entry has changed meanwhile."""
+    if inventory_outbox.of_host(change.db, pending.host_id) != pending:
+        return  # the host was removed, or queued again, in the meantime
+    if not error:
+        inventory_outbox.delivered(change.db, pending.host_id)
+        message = f"{pending.hostname} is in the inventory"
+        event = Event.INVENTORY_TOLD
+        level = Level.INFO
+    else:
+        delay = timedelta(seconds=retry_delay(pending.attempts + 1))
+        inventory_outbox.failed(change.db, pending.host_id, error, change.at + delay)
+        message = (
+            f"not registered in the inventory yet, next attempt in {round(delay.total_seconds())} s: {error}"
+        )
+        event = Event.INVENTORY_PENDING
+        level = Level.WARNING
+    # Log each error once. The outbox has the number of attempts.
+    if error != pending.last_error or not error:
+        change.note(
+            NewActivity(
+                event=event,
+                message=message,
+                level=level,
+                host_id=pending.host_id,
+                operation_id=pending.operation_id,
+            )
+        )

@@ -50,7 +50,7 @@ from provd.proxmox.api.client import LoginRefused
 from provd.proxmox.read.node.machine import Machine
 from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.store import hosts, images, operations, unfinished_steps
-from provd.store.baremetal import boot_consents, hardware
+from provd.store.baremetal import boot_consents, hardware, identities
 from provd.store.cluster import nodes as stored_nodes
 from provd.store.database import Db, Store, now
 from provd.store.host_os import config_backup
@@ -271,6 +271,8 @@ class Preflight:
             plan=plan_or_reason(self._config, server_type, host),
             profile=HostProfiles(self._server_types).of(host),
             ssh=self._config.ssh,
+            inventory=self._config.infrastructure,
+            known_machine=identities.get(db, host_id).known,
             hardware=report.hardware if report is not None else None,
             survey=survey,
             away=Away.read(db),

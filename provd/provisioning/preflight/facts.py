@@ -8,9 +8,11 @@ from attrs import Factory, evolve, field, frozen
 
 from provd.baremetal.protection import runs_provd
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
+from provd.config.inventory import InfrastructureSection
 from provd.config.provisioning import SshSection
 from provd.config.server_types import ServerType
 from provd.domain.baremetal.hardware import Disk, Hardware
+from provd.domain.baremetal.identity import Identity
 from provd.domain.checks import Check, blocked, warning
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.cluster.untested import Untested
@@ -76,6 +78,9 @@ class RebuildFacts(StopFacts):
     restoration: Restoration = Factory(Restoration)
     peer: Peer | None = None
     ssh: SshSection = Factory(SshSection)
+    inventory: InfrastructureSection = Factory(InfrastructureSection)
+    known_machine: Identity | None = None
+    """The host's machine as provd has stored it."""
 
     manual_install: ManualSystem | None = None
     """The manual installation that is used, so that provd installs no system itself."""

@@ -25,6 +25,7 @@ from provd.provisioning.preflight.checks import (
     identity,
     image,
     installation,
+    inventory,
     layout,
     membership,
     network,
@@ -111,6 +112,7 @@ CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (
     storage.guest_storage,
     cluster.release,
     cluster.certificate,
+    inventory.inventory,
 )
 
 INSTALLING = frozenset(

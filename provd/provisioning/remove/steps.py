@@ -4,7 +4,7 @@ from provd.domain.activity import Event
 from provd.domain.errors import InventoryFailed
 from provd.operations.context import Context
 from provd.operations.step import Step
-from provd.provisioning.hosts.inventory import InventoryRemoval
+from provd.provisioning.hosts.inventory_outbox import InventoryOutbox
 
 
 async def _leave_inventory(context: Context) -> str:
@@ -13,7 +13,7 @@ async def _leave_inventory(context: Context) -> str:
     A failure leaves the step incomplete.
     """
     try:
-        result = await context.services[InventoryRemoval].remove(context.host)
+        result = await context.services[InventoryOutbox].remove(context.host)
     except InventoryFailed as exc:
         message = f"could not remove {context.operation.hostname} from the inventory. Remove it there: {exc}"
         raise context.incomplete(Event.INVENTORY_REMAINS, message) from exc

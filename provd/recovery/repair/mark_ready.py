@@ -4,7 +4,7 @@ from collections.abc import Awaitable, Callable
 
 from attrs import frozen
 
-from provd.config.provisioning import InfrastructureSection
+from provd.config.inventory import InfrastructureSection
 from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host, HostId

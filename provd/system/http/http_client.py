@@ -18,6 +18,7 @@ from httpx import (
     AsyncBaseTransport,
     AsyncClient,
     AsyncHTTPTransport,
+    ConnectError,
     ConnectTimeout,
     DigestAuth,
     HTTPError,
@@ -38,6 +39,7 @@ from provd.system.http.http_connections import Connections
 
 __all__ = [
     "DROPPED",
+    "NOT_SENT",
     "URL",
     "AsyncBaseTransport",
     "AsyncClient",
@@ -60,6 +62,9 @@ LIMITS = Limits(max_connections=20, max_keepalive_connections=5, keepalive_expir
 
 DROPPED = (ReadError, WriteError, RemoteProtocolError)
 """The errors that mean that the server has closed an open connection before its response was complete."""
+
+NOT_SENT = (ConnectError, ConnectTimeout, PoolTimeout)
+"""The errors that come before the first byte of a request, also those of DNS and the TLS handshake."""
 
 OP_LEGACY_SERVER_CONNECT = 4
 """The module ssl names this option of OpenSSL from Python 3.12 on."""

@@ -1,0 +1,143 @@
+"""Sends single requests to the inventory service. No error shows the token, and no redirect is followed."""
+
+import re
+from collections.abc import AsyncIterator, Mapping, Sequence
+from contextlib import asynccontextmanager
+
+from attrs import frozen
+
+from provd.config.inventory import BEARER, Find, placeholders_in
+from provd.config.provisioning import Config, read_credential
+from provd.domain.errors import BadDocument, ConfigError, RegistrationFailed
+from provd.domain.text.secrets import Secret, without
+from provd.domain.text.untrusted_json import parse_json
+from provd.inventory.replies import EntryId, entries_in, id_in, matches
+from provd.inventory.requests import FilledRequest, Values, fill, fill_json, require
+from provd.proxmox.credentials.files import credentials_dir
+from provd.system.http.http_client import (
+    NOT_SENT,
+    AsyncClient,
+    HTTPError,
+    InvalidURL,
+    Response,
+    describe_failure,
+    open_client,
+)
+
+RETRIED = frozenset({408, 429})
+"""Client errors that a retry can solve (RFC 9110 §15.5.9, RFC 6585 §4)."""
+MOVED = frozenset({301, 307, 308})
+"""The redirects that ask for the same request elsewhere. The others can follow a success."""
+GONE = frozenset({404, 410})
+LONGEST_REPLY = 600
+"""The characters of a refusal that provd shows: enough for a list of invalid fields."""
+
+
+@frozen
+class Found:
+    """The result of a search."""
+
+    ids: Sequence[EntryId]
+    """Those of the entries that match."""
+    others: int = 0
+    """The number of entries in the reply that do not."""
+
+
+@frozen
+class InventoryClient:
+    """Sends requests to one service. Its methods raise `RegistrationFailed`."""
+
+    http: AsyncClient
+    base_url: str
+    token: Secret | None
+    token_header: str = BEARER
+
+    async def send(self, request: FilledRequest) -> Response:
+        """Send one request, and return the response, whatever its status."""
+        headers = self._authorization()
+        if request.body is not None:
+            headers[b"Content-Type"] = b"application/json"
+        url = self.base_url.rstrip("/") + request.target
+        try:
+            return await self.http.request(request.method, url, content=request.body, headers=headers)
+        except InvalidURL as exc:
+            raise RegistrationFailed(
+                f"the inventory URL {self.base_url} is not valid: {exc}", permanent=True
+            ) from exc
+        except HTTPError as exc:
+            # The library quotes invalid HTTP responses, which can contain the request.
+            reason = without(self.token, describe_failure(exc))
+            raise RegistrationFailed(
+                f"the inventory at {self.base_url} cannot be reached: {reason}",
+                permanent=False,
+                may_have_acted=not isinstance(exc, NOT_SENT),
+            ) from exc
+
+    async def find(self, find: Find, values: Values) -> Found:
+        """Search for the entries whose fields have these values. An unclear reply is an error."""
+        require([find.match, find.body], values)
+        response = await self.send(fill(find, values))
+        names_one_entry = bool(placeholders_in(find.path.partition("?")[0]))
+        if response.status_code in GONE and names_one_entry:
+            return Found(())
+        if not response.is_success:
+            raise self.error(response)
+        wanted = {name: fill_json(value, values) for name, value in find.match.items()}
+        try:
+            entries = entries_in(find, parse_json(response.content), response.headers)
+            ids = [id_in(entry, find.id) for entry in entries if matches(entry, wanted)]
+            if None in ids:
+                raise BadDocument(f"the entry has no ID in {find.id}. Correct infrastructure.find.id")
+        except BadDocument as exc:
+            raise RegistrationFailed(
+                f"provd cannot use the reply to {self._shown(response)}: {exc}", permanent=True
+            ) from exc
+        return Found([entry_id for entry_id in ids if entry_id is not None], len(entries) - len(ids))
+
+    def error(self, response: Response) -> RegistrationFailed:
+        """Build the error for an unsuccessful response. Client errors are permanent, except `RETRIED`."""
+        return RegistrationFailed(
+            f"the inventory at {self.base_url} answered {self.summary(response)}. "
+            f"The request, {'with' if self.token else 'without'} a token, was: {self._shown(response)}",
+            permanent=response.is_client_error and response.status_code not in RETRIED,
+            may_have_acted=not response.is_client_error and response.status_code not in MOVED,
+        )
+
+    def summary(self, response: Response) -> str:
+        """Return the status and the start of the response, on one line and without the token."""
+        text = response.text
+        if response.has_redirect_location:
+            text = f"(not followed) {response.headers['Location']}"
+        line = without(self.token, f"{response.status_code} {response.reason_phrase} {text}")
+        printable = "".join(char if char.isprintable() else " " for char in line[: 4 * LONGEST_REPLY])
+        return " ".join(printable.split())[:LONGEST_REPLY]
+
+    def _shown(self, response: Response) -> str:
+        """Return the method, path and body of the request that got this response."""
+        request = response.request
+        sent = f"{request.method} {request.url.raw_path.decode()} {request.content.decode()}"
+        return without(self.token, sent.strip())
+
+    def _authorization(self) -> dict[bytes, bytes]:
+        """Return the header with the token, or no header without one."""
+        if not self.token:
+            return {}
+        # The HTTP library would show the token in its error.
+        if re.fullmatch(r"[!-~]+", self.token.reveal()) is None:
+            raise RegistrationFailed(
+                "the inventory token has a space, a line break or a non-ASCII character", permanent=True
+            )
+        name, _, value = self.token_header.partition(":")
+        return {name.encode(): value.strip().replace("{token}", self.token.reveal()).encode()}
+
+
+@asynccontextmanager
+async def open_inventory(config: Config, environ: Mapping[str, str]) -> AsyncIterator[InventoryClient]:
+    """Open a client for the configured service. Raises `RegistrationFailed` if its token cannot be read."""
+    file = config.credentials.infrastructure_token_file
+    try:
+        token = read_credential(file, "infrastructure-token", credentials_dir(environ))
+    except ConfigError as exc:
+        raise RegistrationFailed(str(exc), permanent=True) from exc
+    async with open_client() as http:
+        yield InventoryClient(http, config.infrastructure.base_url, token, config.infrastructure.token_header)

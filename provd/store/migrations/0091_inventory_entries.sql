@@ -1,0 +1,7 @@
+CREATE TABLE inventory_entries (
+    host_id           INTEGER PRIMARY KEY REFERENCES hosts (id) ON DELETE CASCADE,
+    service           TEXT NOT NULL,
+    origin            TEXT NOT NULL,
+    entry_id          TEXT NOT NULL,                -- JSON: a number, a text or null
+    host_values       TEXT NOT NULL                 -- JSON
+) STRICT;
