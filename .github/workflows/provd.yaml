@@ -58,7 +58,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [browser, debian, firmware, fuzz, year, seeds, replay, sockets, newest]
+        part: [browser, debian, firmware, fuzz, year, seeds, replay, sockets, newest, netbox]
     timeout-minutes: 60
     runs-on: ubuntu-latest
     container:

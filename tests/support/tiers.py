@@ -48,6 +48,7 @@ SOAK = {
     "soak_debian": ("components/nodes/", "components/service/"),
     "soak_firmware": ("components/firmware/", "package/baremetal/live_system/test_guest.py"),
     "soak_fuzz": ("package/web/test_fuzz.py",),
+    "soak_netbox": ("components/inventory/",),
     "soak_year": ("scenarios/year/",),
 }
 """The beginnings of the tests' IDs."""
