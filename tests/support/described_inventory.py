@@ -57,8 +57,10 @@ async def provd_with(directory, section, token=TOKEN):
 
 async def installed(parts, name="pve1", number=1, serial="SERIAL-1"):
     """Return a ready host that provd has installed."""
-    host = await register(parts, name, number)
+    return await finish_installation(parts, await register(parts, name, number), number, serial)
 
+
+async def finish_installation(parts, host, number=1, serial="SERIAL-1"):
     def write(change):
         hosts.set_address(change.db, host.id, f"192.0.2.{number}", f"uuid-{number}")
         hosts.set_state(change.db, host.id, State.READY, change.at)

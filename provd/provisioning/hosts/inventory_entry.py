@@ -142,17 +142,18 @@ class HostEntry:
         await self._save(sent)
         try:
             response = await self.client.send(request)
-            if not response.is_success:
-                raise self.client.error(response)
+            if response.is_success:
+                created = evolve(sent, origin=Origin.CREATED, id=self._new_id(create, response.content))
+                await self.store.write(partial(self._save_created, created))
+                return created
+            failure = self.client.error(response)
         except RegistrationFailed as exc:
-            if not exc.may_have_acted:
-                await self._save(before)
-            elif self.section.find is None:
-                raise InventoryFailed(f"{exc}. {self._uncertain()}") from exc
-            raise
-        created = evolve(sent, origin=Origin.CREATED, id=self._new_id(create, response.content))
-        await self.store.write(partial(self._save_created, created))
-        return created
+            failure = exc
+        if not failure.may_have_acted:
+            await self._save(before)
+        elif self.section.find is None:
+            raise InventoryFailed(f"{failure}. {self._uncertain()}") from failure
+        raise failure
 
     def _new_id(self, create: Create, reply: bytes) -> EntryId | None:
         """Return the ID of the entry that was created, or None if the reply does not have it."""

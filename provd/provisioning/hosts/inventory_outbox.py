@@ -133,21 +133,25 @@ class InventoryOutbox:
     async def send_now(self, host_id: HostId, choice: InventoryChoice, by: str) -> None:
         """Queue the registration of a host, and make the first attempt.
 
-        Raises `Conflict` and `Invalid` before it changes anything, and `InventoryFailed` for the attempt.
+        For a host that provd has not installed, it only saves the chosen ID. Raises `Conflict` and `Invalid`
+        before it changes anything, and `InventoryFailed` for the attempt.
         """
 
         def write(change: Change) -> PendingRegistration | None:
             host = hosts.get(change.db, host_id)
-            if host.state is not State.READY or host.hardware_id is None:
+            is_installed = host.state is State.READY and host.hardware_id is not None
+            if not is_installed and choice.id is None:
                 raise Conflict(f"provd registers {host.hostname} when it has installed or rebuilt it")
             if choice.id is not None:
                 self._assign(change.db, host, choice.id)
             elif choice.create:
                 inventory_entries.put(change.db, host_id, None)
+            if choice != InventoryChoice():
+                message = f"inventory entry set by {by}: {choice.id or 'a new one'}"
+                change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
+            if not is_installed:
+                return None
             put(change, self._config.infrastructure, host, None)
-            entry = " as a new entry" if choice.create else f" as the entry {choice.id}" if choice.id else ""
-            message = f"queued for the inventory{entry} by {by}"
-            change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
             return inventory_outbox.of_host(change.db, host_id)
 
         async with self._lock:

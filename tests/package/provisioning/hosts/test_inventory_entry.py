@@ -12,6 +12,7 @@ from support.described_inventory import (
     REST,
     TOKEN,
     RestService,
+    finish_installation,
     installed,
     provd_with,
     remove,
@@ -317,6 +318,17 @@ async def test_refuses_a_host_that_was_not_installed_and_an_id_beside_find(provd
         with pytest.raises(Invalid, match="without find"):
             await send(parts, await installed(parts), id="1")
     assert service.requests == []
+
+
+async def test_without_find_the_owner_can_name_an_entry_before_the_installation(provd, service):
+    service.add(name="pve1")
+    async with provd(find=None) as parts:
+        host = await register(parts, "pve1")
+        assert await send(parts, host, id="1") == ""
+        assert service.requests == []
+        assert await send(parts, await finish_installation(parts, host)) == ""
+        assert "removed nothing" in await remove(parts, host)
+    assert service.servers == {1: PVE1}
 
 
 async def test_a_dry_run_shows_the_requests_and_sends_none(provd, service):
