@@ -83,13 +83,17 @@ class Sequencer:
             await self._take_steps(operation)
         finally:
             context.forget_logins()
-        if not (failed := app_state.store.read(lambda db: steps.not_done(db, operation.id))):
-            warnings = " ".join(row.detail for row in self.rows(operation)).strip() if kind.warns else ""
-            return Reason(warnings) if warnings else None
+        failed = app_state.store.read(lambda db: steps.not_done(db, operation.id))
+        warning_steps = {
+            name for name, step in kind.steps.items() if step.warns or (kind.warns and not failed)
+        }
+        warnings = [row.detail for row in self.rows(operation) if row.name in warning_steps and row.detail]
+        if not failed:
+            return Reason(" ".join(warnings)) if warnings else None
         cause = f"these steps did not succeed: {', '.join(row.title for row in failed)}"
         if kind.strict:
             raise Incomplete(failed[0].detail if len(failed) == 1 and failed[0].detail else cause)
-        return Reason(cause, evidence=[row.detail for row in failed if row.detail])
+        return Reason(cause, evidence=[*(row.detail for row in failed if row.detail), *warnings])
 
     async def undo(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
         """Undo all steps that have started, in reverse.

@@ -95,6 +95,8 @@ class Step:
 
     Its configuration backup stays pinned for that time.
     """
+    warns: bool = False
+    """Whether what it returns is a warning, which the result of the operation repeats."""
     commits: Reason | None = None
     """If set, the operation counts as done after this step, releases the membership lock and undoes nothing.
 

@@ -13,11 +13,13 @@ from provd.provisioning.callbacks.parts import Callbacks
 from provd.provisioning.hosts.import_nodes import NodeImporter
 from provd.provisioning.hosts.inventory_outbox import InventoryOutbox
 from provd.provisioning.hosts.register import HostRegistry
+from provd.provisioning.hosts.used_names import UsedNames
 from provd.provisioning.manual_install.start import SystemAdder
 from provd.provisioning.manual_install.target import ManualInstallReader
 from provd.provisioning.needs_live_system import LiveImages
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.last_check import LastCheck
+from provd.provisioning.preflight.other_nodes import OtherNodesReader
 from provd.provisioning.preflight.parts import build_preflight
 from provd.provisioning.progress.usual_times import UsualTimes
 from provd.provisioning.rebuild.start import RebuildStarter
@@ -72,7 +74,9 @@ class ProvisioningParts:
         installer_access = baremetal.installer_access
         live_images = LiveImages(server_types, installer_access)
         preflight = build_preflight(core, proxmox, baremetal, host_os, cluster)
-        registry = HostRegistry(config, server_types, app_state, baremetal.power_passwords)
+        registry = HostRegistry(
+            config, server_types, app_state, baremetal.power_passwords, UsedNames(proxmox.node_machines)
+        )
         manual_install_reader = ManualInstallReader(config, server_types, core.store)
         selftest_machines = SelftestMachines(app_state, proxmox.admin, proxmox.connection)
         disk_wipe = DiskWipe(
@@ -84,6 +88,7 @@ class ProvisioningParts:
         )
         inventory = InventoryOutbox(config, core.environ, app_state)
         engine.services.add(LastCheck(preflight), disk_wipe, selftest_machines, inventory)
+        engine.services.add(OtherNodesReader(proxmox.admin, proxmox.connection))
         rebuilds = RebuildStarter(
             access=access,
             admin=proxmox.admin,

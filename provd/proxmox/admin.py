@@ -7,6 +7,7 @@ mode, expected votes and the clean-up, Proxmox VE 9 only has command line tools,
 from base64 import b64decode
 from collections.abc import AsyncIterator, Collection, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from datetime import timedelta
 from functools import partial
 
 import trio
@@ -128,6 +129,10 @@ class ClusterAdmin:
         """
         reach = self._connection.reach if certificates else self._connection.reach_again
         return await _cluster_of(await reach(password, avoid={avoid}))
+
+    async def clock_difference(self) -> timedelta | None:
+        """Return how far the cluster's clock is ahead of provd's, or None if no node has responded."""
+        return await self._connection.clock_difference()
 
     async def overview(
         self, avoid: Collection[str] = ()

@@ -155,7 +155,7 @@ class LiveSystem:
                 if disk.live_driver
             ],
         }
-        if kind == "hardware":
+        if kind in ("hardware", "inspection"):
             lease = self.hardware.lease
             body["lease"] = {"cidr": lease.cidr, "gateway": lease.gateway, "dns": lease.dns}
         return body

@@ -7,7 +7,7 @@ from pathlib import Path
 from shlex import quote
 
 from deploy.lab.cluster.node import switch
-from deploy.lab.machine import clients, kernels
+from deploy.lab.machine import clients, clock, kernels
 from deploy.lab.machine.packages import APT_GET, LIST_VERSIONS
 from deploy.lab.machine.root_directory import write_file
 
@@ -22,7 +22,6 @@ _SILENT = (
     "rmmod",
     "sysctl",
     "hostnamectl",
-    "timedatectl",
     "pvenode",
     "findfs",
     "mount",
@@ -193,6 +192,7 @@ def install_programs(root: Path) -> None:
     bodies |= kernels.PROGRAMS
     bodies["findmnt"] = _FINDMNT
     bodies["efibootmgr"] = _EFIBOOTMGR
+    bodies["timedatectl"] = clock.TIMEDATECTL
     bodies["udevadm"] = _UDEVADM
     bodies |= {"zpool": _ZPOOL, "zfs": _ZFS, "vgs": _VGS, "pvs": _VGS, "lvs": _LVS, "lsblk": _LSBLK}
     bodies["hostname"] = 'if [ $# -eq 0 ]; then cat "$PROVD_ROOT/etc/hostname"; fi\n'

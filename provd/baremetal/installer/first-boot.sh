@@ -7,7 +7,8 @@
 
 phone_home_url=@PHONE_HOME_URL@
 token=@TOKEN@
-key_options=@KEY_OPTIONS@
+key_expires=@KEY_EXPIRES@
+key_lives=@KEY_LIVES@
 key_line=@KEY_LINE@
 key_body=@KEY_BODY@
 gpu=@GPU@
@@ -54,18 +55,26 @@ replace() {
 # Use authorized_keys2, which is local to this node. pve-cluster moves authorized_keys to /etc/pve, and a join
 # can copy it to all cluster nodes.
 
+# sshd compares the expiry with this machine's clock, which can be years off, and which chrony can correct at any
+# moment. So the later of the two times counts, until provd has set the clock.
 let_provd_in() {
     keys="$root/root/.ssh/authorized_keys2"
-    wanted="$key_options $key_line"
     mkdir -p "$root/root/.ssh" || return 1
     chmod 0700 "$root/root/.ssh"
-    if [ -f "$keys" ] && grep -qxF -- "$wanted" "$keys"; then
+    if grep -qsF -- "Z\" $key_line" "$keys"; then
         return 0
     fi
+    ahead=$(($(date +%s) + key_lives - key_expires))
+    # A time in UTC needs OpenSSH 9.1.
+    end="$(date -u -d "@$((key_expires + (ahead > 0 ? ahead : 0)))" +%Y%m%d%H%MZ)" || return 1
     {
         [ -f "$keys" ] && grep -vF -- "$key_body" "$keys"
-        printf '%s\n' "$wanted"
-    } | replace "$keys" && chmod 0600 "$keys"
+        printf 'restrict,expiry-time="%s" %s\n' "$end" "$key_line"
+    } | replace "$keys" && chmod 0600 "$keys" || return 1
+    # If provd never logs in, a wrong clock could keep the key valid for years. This timer does not use the clock.
+    [ "${ahead#-}" -lt "$key_lives" ] ||
+        system systemd-run --quiet --on-active="$key_lives" sed -i "\\|$key_body|d" "$keys" ||
+        say "cannot schedule the removal of provd's SSH key"
 }
 
 # provd uses one SSH port for all nodes. Port 22 stays open, because the other nodes may use that one.

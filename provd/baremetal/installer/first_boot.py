@@ -6,7 +6,7 @@ placeholder in the template is replaced by one quoted shell word.
 
 import re
 from collections.abc import Mapping, Sequence
-from datetime import UTC, datetime
+from datetime import datetime
 from importlib.resources import files
 from shlex import quote
 
@@ -19,6 +19,7 @@ from provd.domain.text.secrets import Secret
 from provd.proxmox.context import OperationContext
 from provd.proxmox.ssh.host import HostSsh
 from provd.proxmox.ssh.shell import shell
+from provd.proxmox.ssh.temporary_key import KEY_LIVES
 from provd.system.polling import Pauses
 from provd.system.ssh.ssh_client import AuthRefused
 
@@ -46,8 +47,8 @@ def build_first_boot_script(
     """Build the POSIX shell script that a new system runs at its first boot to report to provd.
 
     It must be smaller than 1 MiB: the installer truncates it. The host accepts the public key until
-    `key_expires` (with time zone). `network_entries` are the numbers of the UEFI boot entries that become
-    first again. Raises `Invalid`.
+    `key_expires` (with time zone), or for `KEY_LIVES` by its own clock if that is later. `network_entries`
+    are the numbers of the UEFI boot entries that become first again. Raises `Invalid`.
     """
     if _TOKEN.fullmatch(token.reveal()) is None:
         raise Invalid("the machine token is not a valid bearer token", "token")
@@ -60,7 +61,8 @@ def build_first_boot_script(
         {
             "PHONE_HOME_URL": phone_home_url,
             "TOKEN": token.reveal(),
-            "KEY_OPTIONS": key_options(key_expires),
+            "KEY_EXPIRES": str(int(key_expires.timestamp())),
+            "KEY_LIVES": str(int(KEY_LIVES.total_seconds())),
             "KEY_LINE": key_line,
             "KEY_BODY": key_line.split()[1],
             "GPU": "yes" if gpu else "no",
@@ -81,14 +83,6 @@ def manual_install_command(*, gpu: bool, ssh_port: int) -> str:
     """Return the command that runs the part of the first-boot script that a manual installation needs."""
     values = {"GPU": "yes" if gpu else "no", "SSH_PORT": str(ssh_port)}
     return shell(fill(TEMPLATE, dict.fromkeys(_PLACEHOLDER.findall(TEMPLATE), "") | values), "by-hand")
-
-
-def key_options(expires: datetime) -> str:
-    """Return the authorized_keys options that restrict a key to commands until it expires.
-
-    See sshd(8). A time in UTC needs OpenSSH 9.1.
-    """
-    return f'restrict,expiry-time="{expires.astimezone(UTC):%Y%m%d%H%MZ}"'
 
 
 def fill(template: str, values: Mapping[str, str]) -> str:

@@ -10,6 +10,7 @@ from attrs import frozen
 
 from provd.domain.errors import Invalid, Problem
 
+TAILSCALE_DNS = re.compile(r"100\.100\.100\.100|fd7a:115c:a1e0::53")
 IPInterface = IPv4Interface | IPv6Interface
 
 
@@ -176,6 +177,11 @@ class Management:
 
     address: IPInterface
     gateway: IPv4Address | IPv6Address
+
+
+def is_on_the_node(dns_server: str) -> bool:
+    """Whether a program on the node itself answers at this address of a DNS server."""
+    return bool(re.fullmatch(r"127\.0\.[01]\.\d+|::1", dns_server) or TAILSCALE_DNS.fullmatch(dns_server))
 
 
 def address_in(wanted: IPInterface, management: Management) -> IPInterface:

@@ -8,7 +8,7 @@ from ipaddress import ip_address
 from attrs import evolve
 
 from provd.domain.hosts import IPAddress, StaticAddress
-from provd.domain.provisioning.network import IPInterface
+from provd.domain.provisioning.network import TAILSCALE_DNS, IPInterface, is_on_the_node
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.tar import Entry, Files, encode
 from provd.host_os.restore import interfaces
@@ -21,8 +21,6 @@ BEFORE_TAILSCALE = "etc/resolv.pre-tailscale-backup.conf"
 FUNCTIONS = f"tunnelled() {{\n{files(__package__).joinpath('tunnelled.sh').read_text()}}}\n"
 
 _OTHER_NICS = "provd/other-nics"
-_TAILSCALE = re.compile(r"100\.100\.100\.100|fd7a:115c:a1e0::53")
-_OWN_SERVER = re.compile(rf"127\.0\.[01]\.\d+|::1|{_TAILSCALE.pattern}")
 _NIC = re.compile(r"^(\w[\w.-]{0,14}) ((?:[0-9a-f]{2}:){5}[0-9a-f]{2})$", re.MULTILINE | re.ASCII)
 _MAC = re.compile(r"(?<![\w:])(?:[0-9a-f]{2}:){5}[0-9a-f]{2}(?![\w:])", re.IGNORECASE)
 _NAMES_NICS = re.compile(r"(etc|usr/local/lib)/systemd/network/.*|etc/(network|udev/rules\.d)/.*")
@@ -164,7 +162,7 @@ def dns_servers(system: SystemFiles, path: str = RESOLV) -> Sequence[str]:
 
 def needs_service(system: SystemFiles, server: str) -> bool:
     """Whether a DNS server is reached only through a program on the node, or through a tunnel."""
-    return bool(_OWN_SERVER.fullmatch(server)) or server in system.names("tunnelled")
+    return is_on_the_node(server) or server in system.names("tunnelled")
 
 
 def uses_tailscale(system: SystemFiles) -> bool:
@@ -172,7 +170,7 @@ def uses_tailscale(system: SystemFiles) -> bool:
 
     Tailscale's login is in /var/lib, and so is not restored.
     """
-    return any(map(_TAILSCALE.fullmatch, dns_servers(system)))
+    return any(map(TAILSCALE_DNS.fullmatch, dns_servers(system)))
 
 
 def early_dns_servers(system: SystemFiles) -> Sequence[str]:

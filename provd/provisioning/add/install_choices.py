@@ -7,17 +7,13 @@ from attrs import evolve
 from provd.baremetal.installer.plan import plan_or_reason
 from provd.config.provisioning import Config, InstallSection
 from provd.config.server_types import ServerType
-from provd.domain.checks import Check, warning
 from provd.domain.failures import NoPlan
-from provd.domain.hosts import Host, HostOptions, StaticAddress
+from provd.domain.hosts import Host, HostOptions
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.root_system import RootSystem
 from provd.store import hosts
 from provd.store.cluster import node_machines
 from provd.store.database import Db
-
-SUBNET = "subnet"
-"""The name of the check that `subnet` returns."""
 
 
 def planned_system(config: Config, server_type: ServerType | None, host: Host) -> RootSystem | None:
@@ -60,23 +56,3 @@ def options_with_root_system(
         planned_system(config, server_type, variant) for variant in (host, evolve(host, options=options))
     )
     return host.options if before is not None and before == after else options
-
-
-def check_subnet(address: StaticAddress | None, lease: StaticAddress | None) -> Check | None:
-    """Return a warning if the static address or its gateway is outside the network of the DHCP lease.
-
-    `lease` is what the machine got during its inspection. A missing lease is a warning too. Returns None if
-    both are inside, or if there is no static address.
-    """
-    if address is None:
-        return None
-    advice = "If that is a mistake, provd cannot reach the new system, and the disks are erased by then."
-    if lease is None:
-        message = f"The inspection has reported no network to compare the address {address.cidr.ip} with."
-        return warning(SUBNET, message, advice=advice)
-    network = lease.cidr.network
-    given = {"address": address.cidr.ip, "gateway": address.gateway}
-    if not (outside := [f"{name} {ip}" for name, ip in given.items() if ip not in network]):
-        return None
-    subject = f"The {' and the '.join(outside)} {'are' if len(outside) > 1 else 'is'}"
-    return warning(SUBNET, f"{subject} outside {network}, where the machine was inspected.", advice=advice)

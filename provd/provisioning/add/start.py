@@ -1,6 +1,7 @@
 """Adds a new machine: inspects it, then installs exactly what an operator has seen."""
 
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Annotated
 
 import trio
@@ -27,7 +28,6 @@ from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.operations.runner import Operations
 from provd.provisioning.add.create_cluster import ClusterCreator, ClusterRequest
 from provd.provisioning.add.install_choices import (
-    check_subnet,
     layouts_to_follow,
     options_with_root_system,
     planned_system,
@@ -48,8 +48,6 @@ from provd.store.database import Db
 from provd.store.host_changes import AppState, Change
 
 WRITE_SECONDS = 20.0
-ANSWERED_CHECKS = ("address", "identity", "name")
-"""The names of the rebuild checks that an `InstallRequest` already answers, so they are not shown."""
 
 
 @frozen(kw_only=True)
@@ -177,13 +175,13 @@ class MachineAdder:
         facts = evolve(
             facts, choices=evolve(facts.choices, accept_untested=request.accept_untested, chooses_system=True)
         )
-        checks = [check for check in run_checks(facts).checks if check.name not in ANSWERED_CHECKS]
+        checks = [check for check in run_checks(facts).checks if not _is_answered(check)]
         if facts.profile.network is None and any(check.name == "links" and check.blocks for check in checks):
-            network = await propose_network(self.systems, facts)
-        results = [*checks, check_subnet(request.address, inspection.lease)]
+            with suppress(Invalid):  # The check has other advice.
+                network = await propose_network(self.systems, facts)
         return InstallCheck(
             planned_system(self.config, facts.server_type, facts.host),
-            [check for check in results if check is not None and check.result is not Result.OK],
+            [check for check in checks if check.result is not Result.OK],
             network,
         )
 
@@ -191,13 +189,14 @@ class MachineAdder:
         """Return the network that the request asks for. Raises `Invalid` if the host cannot get it."""
         if not request.network_like:
             return None
-        if (network := await propose_network(self.systems, facts, request.network_like)) is None:
+        try:
+            return await propose_network(self.systems, facts, request.network_like)
+        except Invalid as exc:
             raise Invalid(
-                f"provd cannot give {request.hostname} the network of {request.network_like[:80]!r}. "
+                f"provd cannot give {request.hostname} the network of {request.network_like[:80]!r}: {exc}. "
                 "`provd manual profile` shows how to write one",
                 "network_like",
-            )
-        return network
+            ) from exc
 
     def _options(self, host: Host, request: InstallRequest) -> HostOptions:
         """Return the host's options with the address, disks, file system and RAID level of the request."""
@@ -272,6 +271,11 @@ class MachineAdder:
         )
         change.note(NewActivity(event=Event.HOST_MACHINE_CONFIRMED, message=message, host_id=host_id))
         return before, identity
+
+
+def _is_answered(check: Check) -> bool:
+    """Whether an `InstallRequest` already answers this check of a rebuild, so that it is not shown."""
+    return check.name == "identity" or (check.name in ("address", "name") and not check.blocks)
 
 
 def _current_inspection(db: Db, host: Host, operation_id: OperationId) -> Inspection:

@@ -67,7 +67,7 @@ class InspectionReports:
             self.wipe_reports.check_machine(host, info, address)
             if not operation.paused:
                 await self.app_state.change(
-                    lambda change: _record(change, host, operation_id, info, _lease(body))
+                    lambda change: _record(change, host, operation_id, info, parse_lease(body))
                 )
             return WAIT
         if inspection.boot != hardware_name(info.boot):
@@ -82,8 +82,8 @@ class InspectionReports:
         return WAIT
 
 
-def _lease(body: bytes) -> StaticAddress | None:
-    """Return the DHCP lease in an inspection report, or None if it lacks the gateway or a DNS server."""
+def parse_lease(body: bytes) -> StaticAddress | None:
+    """Return the DHCP lease in a live system's report, or None if it lacks the gateway or a DNS server."""
     document = parse_json(body)
     with suppress(Invalid, input_parser.InputErrors):
         return input_parser.parse(

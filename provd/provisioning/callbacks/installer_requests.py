@@ -47,6 +47,7 @@ from provd.provisioning.callbacks.active_host import (
 from provd.provisioning.callbacks.disk_reports import DiskReports
 from provd.provisioning.callbacks.guest_check import GuestCheck
 from provd.provisioning.callbacks.identity_check import MachineIdentity
+from provd.provisioning.callbacks.lease_check import LeaseCheck
 from provd.provisioning.callbacks.machine_tokens import MachineTokens, answer_context
 from provd.provisioning.callbacks.new_system_reports import NewSystemReports
 from provd.provisioning.callbacks.rehearsal_reports import RehearsalReports
@@ -92,9 +93,11 @@ class InstallerRequests:
         node_machines: NodeMachines,
         disks: DiskReports,
         guests: GuestCheck,
+        leases: LeaseCheck,
     ) -> None:
         """`mac_of` returns the MAC that uses an address, if known. `clock_difference` asks the cluster."""
         self._guests = guests
+        self._leases = leases
         self._config = config
         self._server_types = server_types
         self._app_state = app_state
@@ -221,7 +224,9 @@ class InstallerRequests:
             self._log_refusal(host, f"{address} requested an answer file", str(exc))
             raise MachineRefused(str(exc)) from exc
 
-        if reason := await self._guests.objection(active.operation):
+        own = [link.mac for link in machine.links]
+        reason = await self._leases.objection(active, address, nic, own) if plan.address is None else ""
+        if reason := reason or await self._guests.objection(active.operation):
             self._log_refusal(host, f"{address} requested an answer file", reason)
             raise MachineRefused(reason)
         if trio.current_time() - asked_at > INSTALLER_WAITS_SECONDS:

@@ -15,14 +15,16 @@ from provd.domain.errors import LiveTaskFailed, MachineRefused
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import ANSWERED, Boots, State
 from provd.domain.operations import Kind
+from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 from provd.operations.runner import Operations
 from provd.provisioning.callbacks.active_host import ActiveHost, authenticated_host
 from provd.provisioning.callbacks.disk_reports import ERASE, INSTALL, WAIT, DiskReports
 from provd.provisioning.callbacks.guest_check import GuestCheck
-from provd.provisioning.callbacks.inspection_reports import HARDWARE, InspectionReports
+from provd.provisioning.callbacks.inspection_reports import HARDWARE, InspectionReports, parse_lease
 from provd.provisioning.callbacks.installer_log_reports import INSTALLER_LOG, InstallerLogReports
+from provd.provisioning.callbacks.lease_check import LeaseCheck
 from provd.provisioning.callbacks.rehearsal_reports import RehearsalReports
 from provd.provisioning.callbacks.wipe_reports import WipeReports
 from provd.provisioning.progress.last_attempt import RECENT
@@ -60,6 +62,7 @@ class LiveReports:
     log_reports: InstallerLogReports
     rehearsals: RehearsalReports
     guests: GuestCheck
+    leases: LeaseCheck
     check_state: Callable[[], Awaitable[None]]
 
     async def report(self, host_id: HostId, token: Secret, kind: str, body: bytes, address: str = "") -> str:
@@ -100,7 +103,8 @@ class LiveReports:
             return f"{INSTALL}\n"
         if kind == LiveReport.INSPECTION:
             order = await self.disks.inspected(active, body)
-            if order.startswith(ERASE) and not await self._may_erase(active, order):
+            self.leases.note(active, parse_lease(body))
+            if order.startswith(ERASE) and not await self._may_erase(active, order, address):
                 order = WAIT
             return f"{order}\n"
         if udev is not None:
@@ -114,12 +118,16 @@ class LiveReports:
             await self.runner.fail(active.operation.id, LiveTaskFailed(text))
         return "noted\n"
 
-    async def _may_erase(self, active: ActiveHost, order: str) -> bool:
+    async def _may_erase(self, active: ActiveHost, order: str, address: str) -> bool:
         """Run the last checks before an order to erase, and record the order if they pass."""
         host = active.host
         operation = active.operation
         await self.check_state()
-        if reason := await self.guests.objection(operation):
+        plan = self.disks.plan_of(host)
+        keeps_lease = isinstance(plan, InstallPlan) and plan.address is None
+        # The live system knows no names of NICs, so the one that boots counts as the management NIC.
+        reason = await self.leases.objection(active, address, host.mac, [host.mac]) if keeps_lease else ""
+        if reason := reason or await self.guests.objection(operation):
             self.on_contact(
                 BootContact(mac=host.mac, hop=Hop.LIVE_SYSTEM, message=f"nothing is erased yet: {reason}")
             )

@@ -10,6 +10,7 @@ from provd.provisioning.callbacks.disk_reports import DiskReports
 from provd.provisioning.callbacks.guest_check import GuestCheck
 from provd.provisioning.callbacks.installer_log_reports import InstallerLogReports
 from provd.provisioning.callbacks.installer_requests import InstallerRequests
+from provd.provisioning.callbacks.lease_check import LeaseCheck
 from provd.provisioning.callbacks.live_reports import LiveReports
 from provd.provisioning.callbacks.wipe_reports import WipeReports
 from provd.proxmox.parts import ProxmoxParts
@@ -37,6 +38,7 @@ class Callbacks:
             app_state, baremetal.deadlines, lambda host: plan_or_reason(config, server_types.of(host), host)
         )
         guests = GuestCheck(app_state, proxmox.admin, proxmox.passwords, operations)
+        leases = LeaseCheck(app_state, operations, baremetal.boot.mac_of)
         requests = InstallerRequests(
             config=config,
             server_types=server_types,
@@ -51,6 +53,7 @@ class Callbacks:
             node_machines=proxmox.node_machines,
             disks=disks,
             guests=guests,
+            leases=leases,
         )
         wipes = WipeReports(app_state, requests.identity, requests.check_state)
         logs = InstallerLogReports(app_state, operations, requests.identity, requests.rehearsals)
@@ -69,6 +72,7 @@ class Callbacks:
                 logs,
                 requests.rehearsals,
                 guests,
+                leases,
                 requests.check_state,
             ),
         )

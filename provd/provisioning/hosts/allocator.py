@@ -1,6 +1,6 @@
 """Chooses names and addresses for new hosts that have none."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 from itertools import count
 
@@ -17,8 +17,11 @@ class Allocator:
     It reads what is taken once, and each search continues where the last ended.
     """
 
-    def __init__(self, db: Db, names: Sequence[str] = (), options: Sequence[HostOptions] = ()) -> None:
-        """`names` and `options` are those that the operator gives to hosts in this transaction."""
+    def __init__(self, db: Db, names: Collection[str] = (), options: Sequence[HostOptions] = ()) -> None:
+        """`names` and `options` are those that the operator gives to hosts in this transaction.
+
+        `names` also has those for which the cluster still has files.
+        """
         self._db = db
         self._given_names = names
         self._given_options = options

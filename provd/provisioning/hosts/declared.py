@@ -84,9 +84,10 @@ class DeclaredHosts:
 
     async def plan(self, definitions: Sequence[HostDefinition], by: str) -> HostsPlan:
         """Return the changes that `apply` would make, by making them in a transaction that is rolled back."""
+        used = await self.registry.used_names()
 
         def write(change: Change) -> None:
-            raise _RollBack(self._write(change, definitions, by))
+            raise _RollBack(self._write(change, definitions, by, used))
 
         try:
             await self.app_state.change(write)
@@ -101,9 +102,10 @@ class DeclaredHosts:
 
         Raises `Conflict` if a change is impossible, or if the changes differ from the plan `plan_id`.
         """
+        used = await self.registry.used_names()
 
         def write(change: Change) -> HostsPlan:
-            plan = self._write(change, definitions, by)
+            plan = self._write(change, definitions, by, used)
             if problems := [f"{host.hostname}: {host.problem}" for host in plan.changes if host.problem]:
                 raise Conflict(f"nothing has changed. {'; '.join(problems)}")
             if plan_id not in (None, plan.id):
@@ -114,11 +116,16 @@ class DeclaredHosts:
 
         return await self.app_state.change(write)
 
-    def _write(self, change: Change, definitions: Sequence[HostDefinition], by: str) -> HostsPlan:
-        """Register or update each defined host in this transaction, and return the changes as a plan."""
+    def _write(
+        self, change: Change, definitions: Sequence[HostDefinition], by: str, used: frozenset[str]
+    ) -> HostsPlan:
+        """Register or update each defined host in this transaction, and return the changes as a plan.
+
+        A host without a name gets none of the `used` ones.
+        """
         listed = {definition.mac for definition in definitions}
         unlisted = [host.hostname for host in hosts.everyone(change.db) if host.mac not in listed]
-        names = [definition.hostname for definition in definitions if definition.hostname]
+        names = used | {definition.hostname for definition in definitions if definition.hostname}
         allocator = Allocator(change.db, names, [definition.options for definition in definitions])
         changes = [self._write_one(change, definition, by, allocator) for definition in definitions]
         return HostsPlan(changes=[host for host in changes if host.fields or host.problem], unlisted=unlisted)

@@ -17,6 +17,7 @@ from provd.domain.hosts import Host, HostId, HostOptions, Mac, parse_hostname, p
 from provd.domain.lifecycle import BOOTS, Boots
 from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.server_type import IMPORTED, awaits_type
+from provd.provisioning.hosts.used_names import UsedNames
 from provd.store import hosts, operations
 from provd.store.baremetal import identities
 from provd.store.cluster import node_machines
@@ -47,10 +48,18 @@ class HostRegistry:
     _server_types: ServerTypes
     _app_state: AppState
     _power_passwords: PowerPasswords
+    _used_names: UsedNames | None = None
+
+    async def used_names(self) -> frozenset[str]:
+        """Ask the cluster for its nodes, and return the names that provd must not propose."""
+        return await self._used_names.read() if self._used_names is not None else frozenset()
 
     async def register(self, wanted: HostDefinition, by: str) -> Host:
         """Register a host as `add` does, in a transaction of its own."""
-        return await self._app_state.change(lambda change: self.add(change, wanted, by, Allocator(change.db)))
+        used = await self.used_names()
+        return await self._app_state.change(
+            lambda change: self.add(change, wanted, by, Allocator(change.db, used))
+        )
 
     def add(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> Host:
         """Register a host, with a name and an address from `allocator` where it needs them, and return it.

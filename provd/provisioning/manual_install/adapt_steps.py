@@ -2,16 +2,13 @@
 
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from functools import partial
 
 import trio
 from attrs import evolve
 
 from provd.baremetal.installer.first_boot import manual_install_command
 from provd.baremetal.installer.plan import plan_or_reason
-from provd.cluster.last_node.revival import is_first_node
-from provd.domain.activity import Event, Level
-from provd.domain.errors import CannotInstall, ClusterFailed, Incomplete, ProfileFailed, SshFailed
+from provd.domain.errors import CannotInstall, Incomplete, ProfileFailed
 from provd.domain.failures import NoPlan
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.restore import Restore
@@ -24,14 +21,13 @@ from provd.host_os.scripts import cause
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.provisioning.manual_install.adapt import address, nics, system
+from provd.provisioning.rebuild.steps.clock import SET_CLOCK
 from provd.store import hosts
 from provd.store.baremetal import manual_installs
-from provd.store.database import now
 from provd.store.host_changes import Change
 
 STEP_SECONDS = 600.0
 """The time limit for each step. A step may have to build the initrd."""
-PER_NODE_SECONDS = 30.0
 
 
 def _install_plan(context: Context) -> InstallPlan:
@@ -71,36 +67,6 @@ async def _set_up_ssh(context: Context) -> str:
     await system.drop_earlier_keys(context.run, ssh.key.body)
     await system.add_keys(context.run, _install_plan(context).root_ssh_keys)
     return f"SSH answers on port {ssh.port}"
-
-
-async def _cluster_time(context: Context) -> int:
-    """Return the time of another node of the cluster, in seconds since 1970."""
-    with trio.fail_after(PER_NODE_SECONDS):
-        return system.parse_time((await context.services.admin.run(system.TIME, avoid=context.node)).stdout)
-
-
-async def _own_time() -> int:
-    """Return the time of provd's own machine, in seconds since 1970."""
-    await trio.lowlevel.checkpoint()
-    return int(now().timestamp())
-
-
-async def _set_clock(context: Context) -> str:
-    """Set the new system's clock from the cluster, or else from provd, and return what changed.
-
-    provd's own clock only moves it forward, because that can be behind: a Raspberry Pi without the internet
-    resumes where it has stopped. If the clock cannot be set, this only logs a warning.
-    """
-    services = context.services
-    try:
-        if services.access.joins(context.host) and not is_first_node(context) and services.admin.key:
-            with suppress(ClusterFailed, SshFailed, trio.TooSlowError):
-                return await system.set_clock(context.run, partial(_cluster_time, context), may_go_back=True)
-        return await system.set_clock(context.run, _own_time, may_go_back=False)
-    except ProfileFailed as exc:
-        message = f"check the clock of {context.node} with `timedatectl`: {exc}"
-        await context.report(Event.PROFILE_FAILED, message, Level.WARNING)
-        return message
 
 
 async def _set_address(context: Context) -> str:
@@ -156,7 +122,7 @@ def _step(name: str, title: str, action: Callable[[Context], Awaitable[str]], ad
 
 ADAPT = (
     _step("ssh", "Set up SSH", _set_up_ssh, "Check that it runs, and that no firewall blocks its SSH ports."),
-    _step("clock", "Set its clock", _set_clock, "Check that it runs."),
+    Step(name="adapt_clock", title="Set its clock", do=SET_CLOCK.do),
     _step(
         "address",
         "Give it the node's address",

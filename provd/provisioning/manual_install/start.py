@@ -19,6 +19,7 @@ from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.manual_install.log_in import with_temporary_key
 from provd.provisioning.manual_install.target import ManualInstallReader, ManualLogin, ManualSystem
+from provd.provisioning.preflight.checks.new_node import takes_repository
 from provd.provisioning.preflight.checks.qdevice import has_qdevice
 from provd.provisioning.preflight.checks.storage import adds_storage
 from provd.provisioning.preflight.collect import Preflight
@@ -164,6 +165,9 @@ def options_of(report: PreflightReport, facts: RebuildFacts) -> RebuildOptions:
     return RebuildOptions(
         manual_install=facts.manual_install.system,
         adds_storage=adds_storage(facts),
+        takes_repository=takes_repository(facts),
+        compares_nodes=facts.new_node.compares,
+        found_guests=facts.new_node.guests,
         overridden=report.blockers,
         qdevice=has_qdevice(facts),
     )

@@ -41,6 +41,7 @@ from provd.provisioning.preflight.fact_groups import (
 )
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.install_facts import InstallFactsReader
+from provd.provisioning.preflight.new_node_facts import NewNodeReader
 from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.other_boot_servers import OtherBootServers
 from provd.provisioning.preflight.restore_facts import RestorationReader
@@ -101,6 +102,7 @@ class Preflight:
     """Returns why provd changes no machine at all, or an empty text."""
     _other_boot_servers: OtherBootServers | None = None
     _address_conflicts: AddressConflicts | None = None
+    _new_node: NewNodeReader | None = None
 
     async def collect(
         self,
@@ -185,7 +187,10 @@ class Preflight:
             ),
         )
         facts = await self.stop_facts_reader.add_to(facts, facts.stop_request)
-        return await self._with_address_conflicts(await self._restoration.add_to(facts, restore, password))
+        facts = await self._restoration.add_to(facts, restore, password)
+        if self._new_node is not None:
+            facts = await self._new_node.add_to(facts, password)
+        return await self._with_address_conflicts(facts)
 
     async def foresee(self, host: Host, survey: Survey | NoAnswer) -> RebuildFacts:
         """Collect the facts for a what-if rebuild of a host that `survey` assumes to be dead.
@@ -339,7 +344,7 @@ class Preflight:
         own = {facts.host.mac, *(nic.mac for nic in facts.install_facts.cards)}
         ask_node = facts.cluster is not None and facts.credentials.ssh_key
         conflicts = [
-            await self._address_conflicts.find(address, own, ask_node=ask_node)
+            await self._address_conflicts.find(address, own, ask_node=ask_node, found=facts.new_node.guests)
             for address in facts.new_addresses
         ]
         return evolve(

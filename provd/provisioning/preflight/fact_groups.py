@@ -6,6 +6,7 @@ from typing import Self
 
 from attrs import Factory, evolve, frozen
 
+from provd.domain.baremetal.inspection import Inspection
 from provd.domain.baremetal.power import PowerDriver
 from provd.domain.baremetal.processors import Processor
 from provd.domain.checks import Check
@@ -15,6 +16,8 @@ from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import IPAddress, Mac, StaticAddress
 from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.provisioning.found_guests import FoundGuests
+from provd.domain.provisioning.node_settings import OtherNodes
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network
@@ -240,3 +243,23 @@ class OldSystemFacts:
     """
     disks_unread: str = ""
     """Why the running node could not tell what is on its disks."""
+
+
+@frozen(kw_only=True)
+class NewNodeFacts:
+    """What a host has to fit that is no node yet, and gets no old system back."""
+
+    others: OtherNodes | None = None
+    """None if it joins no cluster, or provd cannot read that."""
+    compares: bool = False
+    """Whether it joins a cluster, which may not exist yet."""
+    gets_free_repository: bool = False
+    """Whether provd has created the cluster without a subscription."""
+    guests: FoundGuests | None = None
+    """None if the cluster has not listed them."""
+    has_directory: bool = False
+    """Whether /etc/pve/nodes has a directory with its name."""
+    inspection: Inspection | None = None
+    """The host's inspection, if nothing has happened since."""
+    lease_conflict: AddressConflict | None = None
+    """Who else has the address that it got during that inspection."""

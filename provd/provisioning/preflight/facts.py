@@ -43,6 +43,7 @@ from provd.provisioning.preflight.fact_groups import (
     AddressFacts,
     HostGuards,
     InstallerFacts,
+    NewNodeFacts,
     OldSystemFacts,
     Peer,
     PxeFacts,
@@ -76,6 +77,7 @@ class RebuildFacts(StopFacts):
     old_system: OldSystemFacts = Factory(OldSystemFacts)
     install_facts: InstallFacts = Factory(InstallFacts)
     restoration: Restoration = Factory(Restoration)
+    new_node: NewNodeFacts = Factory(NewNodeFacts)
     peer: Peer | None = None
     ssh: SshSection = Factory(SshSection)
     inventory: InfrastructureSection = Factory(InfrastructureSection)

@@ -3,11 +3,14 @@
 from provd.baremetal.parts import BaremetalParts
 from provd.cluster.parts import ClusterParts
 from provd.host_os.parts import HostOsParts
+from provd.provisioning.hosts.used_names import UsedNames
 from provd.provisioning.preflight.address_conflicts import AddressConflicts
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.install_facts import InstallFactsReader
+from provd.provisioning.preflight.new_node_facts import NewNodeReader
 from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.other_boot_servers import OtherBootServers
+from provd.provisioning.preflight.other_nodes import OtherNodesReader
 from provd.provisioning.preflight.restore_facts import RestorationReader
 from provd.provisioning.preflight.secure_boot_facts import SecureBootReader
 from provd.provisioning.preflight.unknown_systems import UnknownSystems
@@ -48,6 +51,12 @@ def build_preflight(
         node_machines=proxmox.node_machines,
         reader=NodeReader(admin, connection),
         address_conflicts=AddressConflicts(config, admin, neighbours.by_arp),
+        new_node=NewNodeReader(
+            proxmox.access,
+            host_os.system_reader,
+            OtherNodesReader(admin, connection),
+            UsedNames(proxmox.node_machines),
+        ),
         other_boot_servers=OtherBootServers(config, baremetal.boot),
         unknown_systems=UnknownSystems(config, neighbours.addresses_of),
     )

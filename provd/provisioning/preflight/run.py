@@ -29,6 +29,7 @@ from provd.provisioning.preflight.checks import (
     layout,
     membership,
     network,
+    new_node,
     old_system,
     only_node,
     own_machine,
@@ -53,6 +54,7 @@ CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (
     layout.layout,
     boot.boot,
     identity.name,
+    new_node.former_node,
     membership.machine,
     workload.own_guest,
     own_machine.unknown_provd_location,
@@ -107,6 +109,8 @@ CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (
     ha_at_join.ha_at_join,
     identity.address,
     identity.address_in_use,
+    new_node.lease,
+    new_node.subnet,
     network.links,
     identity.nodeid,
     storage.guest_storage,
@@ -135,6 +139,8 @@ INSTALLING = frozenset(
         installation.power,
         secure_boot.secure_boot,
         network.nic,
+        new_node.lease,
+        new_node.subnet,
         installation.boot_entry,
         installation.boot_servers,
         installation.kernel_arguments,
@@ -247,6 +253,7 @@ def run_checks(facts: RebuildFacts) -> PreflightReport:
     results = [
         *check_target(facts),
         *(check(facts) for check in (JOINING if facts.manual_install else CHECKS)),
+        *new_node.compared_with_others(facts),
     ]
     checks = {check.name: check for check in results if check is not None}
     for condition in conditions.check(facts.stop_request, facts):

@@ -33,6 +33,7 @@ from provd.provisioning.rebuild.steps import join, temporary_key
 from provd.store import hosts, images, operations
 from provd.store.baremetal import boot_consents, disk_selections, first_networks, identities, manual_installs
 from provd.store.cluster import created_cluster, departures, node_machines, rejoins, safeguards
+from provd.store.guests import found_guests
 from provd.store.host_changes import Change
 from provd.store.images import Image
 from provd.store.updates import pending
@@ -81,6 +82,8 @@ def prepare_installation(
         manual_installs.put(change.db, operation.id, options.manual_install)
     if options.kept_address is not None and options.kept_address != host.options.address:
         _keep_address(change, host, operation, options.kept_address)
+    if options.found_guests is not None:
+        found_guests.put(change.db, operation.id, options.found_guests)
     if options.overridden:
         _record_overridden(change, host, operation, options.overridden)
 

@@ -1,5 +1,7 @@
 """The options of the operations that give a host a new system."""
 
+from collections.abc import Callable
+
 from attrs import field, frozen
 
 from provd.domain.baremetal.identity import Identity
@@ -8,6 +10,7 @@ from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import MachineNeeds, StaticAddress
 from provd.domain.operations import OperationOptions
 from provd.domain.provisioning.first_network import FirstNetwork
+from provd.domain.provisioning.found_guests import FoundGuests
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.manual_install import ManualInstall
 from provd.operations.step import Situation
@@ -27,6 +30,11 @@ class RebuildOptions(OperationOptions):
     needs: MachineNeeds | None = None
     adds_storage: bool | None = None
     """Whether the plan has announced a storage for guests. None: a retry, which follows its installation."""
+    takes_repository: bool | None = None
+    """Whether it has announced the repository of the other nodes. None as above."""
+    compares_nodes: bool | None = None
+    """Whether it has compared a new node with the others, which the result repeats. None as above."""
+    found_guests: FoundGuests | None = None
     first_network: FirstNetwork | None = None
     accepted_boot_doubts: frozenset[str] = frozenset()
     overridden: tuple[Check, ...] = ()
@@ -63,3 +71,17 @@ def is_only_node(situation: Situation) -> bool:
 def is_manual_install(situation: Situation) -> bool:
     """Whether the operation takes a system that the owner has installed."""
     return isinstance(situation.options, RebuildOptions) and situation.options.manual_install is not None
+
+
+def if_announced(
+    step: str, announced: Callable[[RebuildOptions], bool | None]
+) -> Callable[[Situation], bool]:
+    """Return the condition that this plan has announced `step`, or an earlier one that left it open."""
+
+    def is_announced(situation: Situation) -> bool:
+        is_due = announced(situation.options) if isinstance(situation.options, RebuildOptions) else None
+        if is_due is None:
+            is_due = step in situation.planned - situation.done
+        return situation.joins and (is_due or step in situation.unfinished)
+
+    return is_announced

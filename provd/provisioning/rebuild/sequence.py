@@ -19,11 +19,13 @@ from provd.cluster.way_back.watch import watching_old_system
 from provd.domain.lifecycle import State
 from provd.operations.definition import Phase
 from provd.operations.step import Step
-from provd.provisioning.rebuild.options import is_last_node, is_only_node
+from provd.provisioning.rebuild.options import is_last_node, is_manual_install, is_only_node
 from provd.provisioning.rebuild.steps import (
+    clock,
     join,
     offline_install,
     only_node,
+    other_nodes,
     restore,
     set_up,
     start_servers,
@@ -50,11 +52,13 @@ SAVE_AND_DRAIN = (
 )
 
 BEFORE_JOIN = (
+    clock.SET_CLOCK.unless(is_manual_install),
     needing_uplink(restore.PACKAGES),
     restore.FILES,
     restore.NETWORK,
     set_up.NETWORK,
     set_up.DATA_DISKS,
+    other_nodes.TAKE_REPOSITORY,
     set_up.PROFILE,
     needing_uplink(match_versions.MATCH_VERSIONS),
     set_up.RESTART,
@@ -71,6 +75,7 @@ AFTER_JOIN = (
     set_up.FINISH_PROFILE,
     ADD_STORAGE,
     restore.COMPARE,
+    other_nodes.COMPARE_NODES,
 )
 
 RETURN_TO_SERVICE = (

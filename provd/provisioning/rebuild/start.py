@@ -31,6 +31,7 @@ from provd.provisioning.needs_live_system import LiveImages
 from provd.provisioning.preflight.checks.ceph import runs_ceph
 from provd.provisioning.preflight.checks.installation import accepted_boot_doubts
 from provd.provisioning.preflight.checks.network import kept_address
+from provd.provisioning.preflight.checks.new_node import takes_repository
 from provd.provisioning.preflight.checks.qdevice import has_qdevice
 from provd.provisioning.preflight.checks.storage import adds_storage
 from provd.provisioning.preflight.collect import Preflight
@@ -245,6 +246,9 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: RebuildF
         system_disks=facts.disk_selection,
         kept_address=kept_address(facts),
         adds_storage=adds_storage(facts),
+        takes_repository=takes_repository(facts),
+        compares_nodes=facts.new_node.compares,
+        found_guests=facts.new_node.guests,
         needs=facts.needs,
         first_network=facts.first_network,
         restore=facts.restoration.restore,

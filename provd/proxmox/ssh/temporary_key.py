@@ -123,13 +123,13 @@ class TemporaryKeys:
         return context.store.read(read)
 
 
-def add_key_command(key: KeyPair, at: datetime) -> str:
-    """Return the command that lets root log in with `key` for `KEY_LIVES`.
+def add_key_command(key: KeyPair, at: datetime, lives: timedelta = KEY_LIVES) -> str:
+    """Return the command that lets root log in with `key` for the time `lives`, and no longer.
 
     That counts from `at`, or from the host's own time if it is later.
     """
     script = files(__package__).joinpath("temporary_key.sh").read_text()
-    return shell(script, key.public_line, str(int(at.timestamp())), str(int(KEY_LIVES.total_seconds())))
+    return shell(script, key.public_line, str(int(at.timestamp())), str(int(lives.total_seconds())))
 
 
 def key_expiry(db: Db, operation: Operation) -> datetime:

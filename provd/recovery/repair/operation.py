@@ -24,6 +24,7 @@ from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Situation, Step
 from provd.provisioning.rebuild.steps import offline_install, restore, set_up, start_servers
+from provd.provisioning.rebuild.steps.other_nodes import TAKE_REPOSITORY
 from provd.provisioning.rebuild.steps.start_servers import needing_uplink
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 from provd.proxmox.access import ClusterAccess
@@ -50,6 +51,7 @@ REPAIRS = (
     restore.SDN,
     weighted_votes.RESTORE_VOTES,
     needing_uplink(qdevice.CONNECT_QDEVICE),
+    TAKE_REPOSITORY,
     *SET_UP,
     needing_uplink(steps.START_CEPH),
     set_up.FINISH_PROFILE,

@@ -153,7 +153,6 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def register_host(body: HostDefinition) -> Created[HostView]:
         """Register a host."""
-        await parts.proxmox.node_machines.refresh()
         host = await parts.provisioning.registry.register(body, g.actor)
         return Created(single_host_view(parts, host), f"/api/hosts/{host.id}")
 

@@ -51,6 +51,18 @@ async def test_a_mirror_beside_the_rest_of_a_raidz_boots_after_the_answer(world)
     assert read_data(machine, "nvme3n1") == data
 
 
+async def test_a_lease_that_is_taken_stops_the_live_system_from_erasing_too(world):
+    await world.start()
+    machine = world.machine(2, disks=drives(3))
+    write_old_raidz(machine, *SLOTS)
+    address = {"cidr": f"{machine.ip}/24", "gateway": "127.77.1.1", "dns": "127.77.1.1"}
+    await world.register(world.machine(3), hostname="other", options={"address": address})
+    operation, _ = await asked(world, machine, **MIRROR)
+    assert (await answer(world, operation, "--erase-too", THIRD, "--yes")).status == 0
+    assert "the address of host other" in (await world.until_over(operation))["cause"]
+    assert erased(machine) == {}
+
+
 async def test_warns_at_once_if_the_installer_cannot_read_the_new_system(world):
     await world.start()
     machine = world.machine(disks=drives(3))

@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 
 import trio
 
+from deploy.lab.machine.clock import seconds_ahead
 from deploy.lab.machine.processes import kill_tree
 from deploy.lab.machine.ssh import sshd
 from provd.domain.errors import SshFailed
@@ -61,7 +62,7 @@ class SshServer:
             self._listeners.pop().socket.close()
 
     def accepts(self, key):
-        now = f"{datetime.fromtimestamp(self._simulation.time(), UTC):%Y%m%d%H%M}"
+        now = f"{datetime.fromtimestamp(self._simulation.time() + seconds_ahead(self.root), UTC):%Y%m%d%H%M}"
         for name in ("authorized_keys", "authorized_keys2"):
             file = self.root / "root/.ssh" / name
             for line in file.read_text(errors="replace").splitlines() if file.exists() else ():

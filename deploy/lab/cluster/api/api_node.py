@@ -67,6 +67,22 @@ def packages(request: Request) -> Any:
     ]
 
 
+def repositories(request: Request) -> Any:
+    """List the entries of apt's sources. A comment in a `.list` file is an entry that is off."""
+    files = []
+    for file in _files(request, "etc/apt/sources.list") + _files(request, "etc/apt/sources.list.d/*"):
+        text = file.read_text()
+        entries = []
+        if file.suffix == ".list":
+            for off, components in re.findall(r"(?m)^(#?)\s*deb\s+(?:\[.*\]\s+)?\S+\s+\S+(.*)", text):
+                entries.append({"Types": ["deb"], "Components": components.split(), "Enabled": int(not off)})
+        for stanza in filter(str.strip, text.split("\n\n")) if file.suffix == ".sources" else ():
+            fields = {key: value.split() for key, value in re.findall(r"(?m)^([\w-]+):(.*)", stanza)}
+            entries.append(fields | {"Enabled": int(fields.get("Enabled") not in (["no"], ["false"]))})
+        files.append({"file-type": file.suffix[1:], "repositories": entries})
+    return {"files": files, "errors": [], "infos": []}
+
+
 def dns(request: Request) -> Any:
     text = "".join(file.read_text() for file in _files(request, "etc/resolv.conf"))
     servers = {

@@ -103,9 +103,10 @@ def guest_config(request: Request) -> Any:
         raise ApiError(403, f"Permission check failed (/vms/{vmid}, VM.Audit)")
     for guest in request.state.guests:
         if (guest.type, guest.node, str(guest.vmid)) == (kind, node, vmid):
+            nics = {key: value for key, value in guest.config.items() if key.startswith("net")}
             if kind == "lxc":
-                return {"net0": f"name=eth0,bridge=vmbr0,hwaddr={guest.mac},ip=dhcp,type=veth"}
-            return {"net0": f"virtio={guest.mac},bridge=vmbr0,firewall=1", "memory": "2048"}
+                return {"net0": f"name=eth0,bridge=vmbr0,hwaddr={guest.mac},ip=dhcp,type=veth"} | nics
+            return {"net0": f"virtio={guest.mac},bridge=vmbr0,firewall=1", "memory": "2048"} | nics
     folder = "lxc" if kind == "lxc" else "qemu-server"
     raise ApiError(500, f"Configuration file 'nodes/{node}/{folder}/{vmid}.conf' does not exist")
 

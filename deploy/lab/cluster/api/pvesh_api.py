@@ -1,4 +1,4 @@
-"""`pvesh get` for the paths that the daemon reads over HTTPS, and only a first look reads on a node."""
+"""`pvesh get` for the paths that the daemon reads over HTTPS, and in a few cases on a node."""
 
 import json
 import re
@@ -13,6 +13,7 @@ from deploy.lab.cluster.services import cluster_of
 _PATHS = re.compile(
     r"/version|/nodes|/access/\w+|/cluster/(status|tasks|config.*|ceph/.*|ha/resources|.*manager_status)"
     r"|/nodes/[^/]+/(status|version|certificates/info|ceph/.*|replication|disks/list|.*interfaces|.*/config)"
+    r"|/nodes/[^/]+/(apt/repositories|dns|time|network)"
 )
 
 

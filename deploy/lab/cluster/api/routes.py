@@ -70,6 +70,7 @@ ROUTES = (
     route("GET", f"{NODE}/replication", "any", api_status.replication_status),
     route("GET", f"{NODE}/network", "any", api_node.network),
     route("GET", f"{NODE}/apt/versions", "Sys.Audit", api_node.packages),
+    route("GET", f"{NODE}/apt/repositories", "Sys.Audit", api_node.repositories),
     route("GET", f"{NODE}/dns", "Sys.Audit", api_node.dns),
     route("GET", f"{NODE}/time", "Sys.Audit", api_node.time),
     route("GET", f"{NODE}/report", "Sys.Audit", api_node.report),

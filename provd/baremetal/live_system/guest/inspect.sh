@@ -160,6 +160,14 @@ erase_obstacle() {
     [ -z "$(signatures_on "$1")" ]
 }
 
+# Without a DNS server in the lease, the gateway is the best proposal.
+describe_lease() {
+    gateway=$(ip route | awk '$1 == "default" { print $3; exit }')
+    server=$(awk '{ print $2; exit }' /etc/resolv.conf)
+    printf '"lease": {"cidr": "%s", ' "$(ip -4 -o address show dev "$card" | awk '{ print $4; exit }')"
+    printf '"gateway": "%s", "dns": "%s"}' "$gateway" "${server:-$gateway}"
+}
+
 # Report the machine until provd knows which disks the installer will erase. Sets `disks` to their devices.
 # With the argument read-only, it ends without them where it would have to erase a disk.
 inspect() {
@@ -171,7 +179,7 @@ inspect() {
     while :; do
         machine=$(describe_machine)
         [ "$1" != read-only ] || machine="${machine%?}, \"read_only\": true}"
-        last=$orders orders=$(ask inspection "$machine")
+        last=$orders orders=$(ask inspection "${machine%?}, $(describe_lease)}")
         case $? in
             0) failures=0 ;;
             2) restart "provd refused this machine: see the log of the operation" ;;

@@ -1,29 +1,13 @@
-"""Sets a system's name, clock and SSH keys. Each function can run again, and raises `ProfileFailed`."""
+"""Sets a system's name and SSH keys. Each function can run again, and raises `ProfileFailed`."""
 
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Sequence
 from importlib.resources import files
 
-from provd.domain.errors import ProfileFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.provisioning.install_plan import InstallPlan
-from provd.domain.text.wording import duration
 from provd.host_os.scripts import Run, run_script
 
-TIME = "date +%s"
-TOLERATED_SECONDS = 5
-
 _NAME = files(__package__).joinpath("name.sh").read_text()
-
-_IS_SYNCHRONIZED = "timedatectl show --property=NTPSynchronized --value || true"
-
-# Unlike `date`, this also sets the hardware clock. It refuses while a time service runs.
-_SET_CLOCK = """\
-systemctl stop chrony
-timedatectl set-time "@$1"
-status=$?
-systemctl start chrony
-exit "$status"
-"""
 
 _ADD_KEYS = """\
 keys="$r/root/.ssh/authorized_keys"
@@ -33,9 +17,6 @@ for key; do grep -qsF -- "$key" "$keys" || printf '\\n%s\\n' "$key" >>"$keys" ||
 _DROP_KEYS = """\
 sed -i -e "\\|$1|b" -e '/ provd-operation$/d' "$r/root/.ssh/authorized_keys2"
 """
-
-Clock = Callable[[], Awaitable[int]]
-"""A function that returns the time in seconds since 1970."""
 
 
 async def set_name(run: Run, plan: InstallPlan, address: IPAddress) -> str:
@@ -56,42 +37,3 @@ async def drop_earlier_keys(run: Run, own: str) -> None:
     `own` is the body of the key that stays.
     """
     await run_script(run, _DROP_KEYS, own)
-
-
-def parse_time(output: str) -> int:
-    """Parse the output of `TIME` as seconds since 1970. Raises `ProfileFailed` if it is not a number."""
-    try:
-        return int(output)
-    except ValueError as exc:
-        raise ProfileFailed("`date` did not print the time") from exc
-
-
-async def set_clock(run: Run, reference: Clock, *, may_go_back: bool) -> str:
-    """Set the system's clock to `reference`, and return how wrong it was, or "" if it is unchanged.
-
-    A system that has reached a time server is left alone. Raises `ProfileFailed` if the clock is ahead and
-    may not go back, or if it is still wrong afterwards.
-    """
-    ahead = await _seconds_ahead(run, reference)
-    if not ahead or await run_script(run, _IS_SYNCHRONIZED) == "yes":
-        return ""
-    error = f"{duration(abs(ahead))} {'ahead' if ahead > 0 else 'behind'}"
-    if ahead > 0 and not may_go_back:
-        raise ProfileFailed(f"it is {error} of provd's, and provd cannot tell which one is right")
-    await run_script(run, _SET_CLOCK, str(await reference()))
-    if await _seconds_ahead(run, reference):
-        raise ProfileFailed(f"it was {error}, and is still wrong")
-    return f"its clock was {error}"
-
-
-async def _seconds_ahead(run: Run, reference: Clock) -> int:
-    """Return how many seconds the system's clock is ahead of `reference`: negative if behind, 0 if tolerable.
-
-    The reference is read before and after, so a slow answer does not count as a wrong clock.
-    """
-    before = await reference()
-    own = parse_time(await run_script(run, TIME))
-    after = await reference()
-    nearest_reference = min(max(own, before), after)
-    ahead = own - nearest_reference
-    return ahead if abs(ahead) > TOLERATED_SECONDS else 0

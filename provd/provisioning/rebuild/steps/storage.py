@@ -14,8 +14,8 @@ from provd.domain.provisioning.local_storage import (
 )
 from provd.host_os.scripts import run_script
 from provd.operations.context import Context
-from provd.operations.step import Situation, Step
-from provd.provisioning.rebuild.options import RebuildOptions
+from provd.operations.step import Step
+from provd.provisioning.rebuild.options import if_announced
 
 ADD_SECONDS = 120.0
 
@@ -51,14 +51,9 @@ async def _add_storage(context: Context) -> str:
     return f"added {change.id}" if change else "nothing to add"
 
 
-def _is_announced(situation: Situation) -> bool:
-    """Whether this plan has announced the storage, or an earlier one whose step is still open."""
-    announced = situation.options.adds_storage if isinstance(situation.options, RebuildOptions) else None
-    if announced is None:
-        announced = ADD_STORAGE.name in situation.planned - situation.done
-    return situation.joins and (announced or ADD_STORAGE.name in situation.unfinished)
-
-
-ADD_STORAGE: Step = Step(
-    name="add_storage", title="Add its storage for guests", do=_add_storage, when=_is_announced
+ADD_STORAGE = Step(
+    name="add_storage",
+    title="Add its storage for guests",
+    do=_add_storage,
+    when=if_announced("add_storage", lambda options: options.adds_storage),
 )

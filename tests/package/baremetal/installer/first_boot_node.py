@@ -1,7 +1,7 @@
 """A new system that runs the first-boot script, and the provd that it calls."""
 
 import os
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
 from shutil import which
@@ -56,7 +56,7 @@ FILES = {
     "sys/class/dmi/id/bios_date": "10/12/2023\n",
     "sys/class/net/eno1/address": "1c:69:7a:aa:bb:cc\n",
 }
-PROGRAMS = ("update-grub", "proxmox-boot-tool", "update-initramfs", "modprobe")
+PROGRAMS = ("update-grub", "proxmox-boot-tool", "update-initramfs", "modprobe", "systemd-run")
 
 
 @define
@@ -124,6 +124,12 @@ class Node:
         )
         self.write(STORED, script.decode(), 0o700)
 
+    def set_clock(self, time: datetime) -> None:
+        (date := self.tools / "date").write_text(
+            f'#!/bin/sh\n[ "$*" != +%s ] || exec echo {time.timestamp():.0f}\nexec {which("date")} "$@"\n'
+        )
+        date.chmod(0o755)
+
     async def boot(self, shell: str = "sh") -> str:
         """Run the installed script; return what it said."""
         with trio.fail_after(TIMEOUT):
@@ -190,4 +196,5 @@ def node(tmp_path: Path) -> Node:
         tool = node.tools / name
         tool.write_text(f'#!/bin/sh\necho "$*" >>"$0.log"\n{then}\n')
         tool.chmod(0o755)
+    node.set_clock(EXPIRES - timedelta(days=1))
     return node

@@ -24,7 +24,7 @@ from package.baremetal.installer.first_boot_node import (
 )
 from package.baremetal.installer.first_boot_node import home as home
 from package.baremetal.installer.first_boot_node import node as node
-from provd.baremetal.installer.first_boot import TEMPLATE, build_first_boot_script, fill, key_options
+from provd.baremetal.installer.first_boot import TEMPLATE, build_first_boot_script, fill
 from provd.baremetal.installer.reports import parse_phone_home
 from provd.domain.errors import Invalid
 from provd.domain.text.secrets import Secret
@@ -346,10 +346,30 @@ def test_rejects_invalid_values(changes: dict[str, object]) -> None:
         built(**changes)
 
 
-def test_the_key_expiry_is_in_utc() -> None:
-    """For values in any time zone."""
+def test_the_key_expiry_is_the_same_in_any_time_zone() -> None:
     there = EXPIRES.astimezone(timezone(timedelta(hours=5, minutes=30)))
-    assert key_options(there) == key_options(EXPIRES) == 'restrict,expiry-time="202601312205Z"'
+    assert built(key_expires=there) == built()
+
+
+@pytest.mark.parametrize("shell", ["dash", "bash"])
+@pytest.mark.parametrize(
+    ("days_ahead", "expiry", "has_timer"),
+    [(0.25, "202602010405Z", False), (5000, "203910102205Z", True), (-9000, "202601312205Z", True)],
+)
+async def test_the_key_works_for_a_day_whatever_the_clock_says(
+    node, home, shell, days_ahead, expiry, has_timer
+):
+    node.write("root/.ssh/authorized_keys2", "ssh-rsa AAAA admin\n", 0o600)
+    node.set_clock(EXPIRES + timedelta(days=days_ahead - 1))
+    node.install(home.url)
+    await node.boot(shell)
+    assert node.read("root/.ssh/authorized_keys2").endswith(f'restrict,expiry-time="{expiry}" {KEY}\n')
+    timers = [call.split() for call in node.calls() if call.startswith("systemd-run")]
+    assert len(timers) == has_timer
+    for _, _, delay, *command in timers:
+        assert delay == "--on-active=86400"
+        await trio.run_process(command)
+        assert node.read("root/.ssh/authorized_keys2") == "ssh-rsa AAAA admin\n"
 
 
 @pytest.mark.parametrize("shell", ["dash", "bash"])

@@ -9,11 +9,12 @@ from attrs import evolve
 from provd.baremetal.installer.first_boot import manual_install_command
 from provd.domain.errors import ProfileFailed
 from provd.domain.hosts import Mac, StaticAddress
+from provd.host_os.clock import set_clock
 from provd.host_os.restore import actions, network
 from provd.host_os.restore.nics import PhysicalNic
 from provd.provisioning.manual_install.adapt.address import set_address
 from provd.provisioning.manual_install.adapt.nics import name_nics, other_names
-from provd.provisioning.manual_install.adapt.system import set_clock, set_name
+from provd.provisioning.manual_install.adapt.system import set_name
 from provd.system.ssh.ssh_client import Completed
 from support.install_plan import PLAN
 

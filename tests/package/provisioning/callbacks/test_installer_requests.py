@@ -405,9 +405,9 @@ async def test_the_ssh_key_is_valid_for_a_day_after_the_answer(parts: Parts) -> 
     script = parts.provisioning.callbacks.installer_requests.first_boot_script(
         host.id, script_token_in(answer), "192.0.2.9"
     )
-    found = re.search(rb'expiry-time="(\d{12})Z"', script)
+    found = re.search(rb"key_expires=(\d+)", script)
     assert found is not None
-    expires = datetime.strptime(found[1].decode(), "%Y%m%d%H%M").replace(tzinfo=UTC)
+    expires = datetime.fromtimestamp(int(found[1]), UTC)
     assert timedelta(hours=23) < expires - now() <= timedelta(days=1)
 
 

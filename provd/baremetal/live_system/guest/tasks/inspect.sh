@@ -2,14 +2,6 @@
 
 . /inspect.sh
 
-# Without a DNS server in the lease, the gateway is the best proposal.
-describe_lease() {
-    gateway=$(ip route | awk '$1 == "default" { print $3; exit }')
-    server=$(awk '{ print $2; exit }' /etc/resolv.conf)
-    printf '"lease": {"cidr": "%s", ' "$(ip -4 -o address show dev "$card" | awk '{ print $4; exit }')"
-    printf '"gateway": "%s", "dns": "%s"}' "$gateway" "${server:-$gateway}"
-}
-
 say "inspecting the machine"
 set_other_cards up
 wait_for_disks

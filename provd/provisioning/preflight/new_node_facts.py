@@ -1,0 +1,66 @@
+"""Adds what a new node has to fit to the facts of a preflight."""
+
+from attrs import evolve, frozen
+
+from provd.domain.cluster.cluster import Survey
+from provd.domain.provisioning.found_guests import FoundGuests
+from provd.domain.text.secrets import Secret
+from provd.host_os.config_backup.read.read_node import SystemReader
+from provd.provisioning.hosts.used_names import UsedNames
+from provd.provisioning.preflight.address_conflicts import known_conflict
+from provd.provisioning.preflight.fact_groups import NewNodeFacts
+from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.other_nodes import OtherNodesReader
+from provd.proxmox.access import ClusterAccess
+from provd.proxmox.read.node.services import candidates
+from provd.store.baremetal import inspections
+
+
+@frozen(eq=False)
+class NewNodeReader:
+    access: ClusterAccess
+    systems: SystemReader
+    other_nodes: OtherNodesReader
+    used_names: UsedNames
+
+    async def add_to(self, facts: RebuildFacts, password: Secret | None) -> RebuildFacts:
+        """Return `facts` with `new_node`, unless the host is a node, or gets an old system back."""
+        if facts.cluster_node is not None or facts.restoration.plan is not None:
+            return facts
+        host = facts.host
+        joins = self.access.joins(host) or bool(facts.choices.new_cluster)
+        new = NewNodeFacts(compares=joins, gets_free_repository=self.systems.needs_free_repository(host))
+        # A host that stays out of the cluster needs a free address too.
+        if isinstance(survey := facts.lookup.survey, Survey):
+            new = await self._with_cluster(new, facts, survey, password)
+        read = self.systems.store.read
+        if current := read(lambda db: inspections.current(db, host.id)):
+            new = evolve(new, inspection=current[1])
+            if (lease := current[1].lease) is not None:
+                conflict = read(lambda db: known_conflict(db, host, lease.cidr.ip, [host.mac], new.guests))
+                new = evolve(new, lease_conflict=conflict)
+        return evolve(facts, new_node=new)
+
+    async def _with_cluster(
+        self, new: NewNodeFacts, facts: RebuildFacts, survey: Survey, password: Secret | None
+    ) -> NewNodeFacts:
+        """Return `new` with the guests. For a host that joins, add the nodes and the files of its name."""
+        name = facts.name
+        configs = await self.other_nodes.guest_configs(name, survey.guests or (), password)
+        inherits = facts.cluster is not None and facts.is_first_installation
+        if survey.guests is not None:
+            record = survey.infrastructure_guests
+            record = record.seeing(candidates(survey.guests, configs, record))
+            record = record.only({guest.vmid for guest in survey.guests})
+            left = (guest for guest in survey.guests if inherits and facts.is_this_host(guest.node))
+            # Only its configuration has the name of such a guest.
+            inherited = (record.candidates.get(guest.vmid, guest).label for guest in left)
+            found = FoundGuests(everyone=tuple(record.candidates.values()), inherited=tuple(inherited))
+            new = evolve(new, guests=found)
+        if facts.cluster is None:
+            return new
+        return evolve(
+            new,
+            others=await self.other_nodes.read(name, facts.cluster.nodes, survey.guests, configs, password),
+            has_directory=inherits and name in await self.used_names.directories(),
+        )

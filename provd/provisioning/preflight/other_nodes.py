@@ -1,0 +1,97 @@
+"""Reads what a new node has to fit: the settings of the other nodes, and the guests of the cluster."""
+
+from collections import defaultdict
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from urllib.parse import quote
+
+import trio
+from attrs import frozen
+
+from provd.domain.cluster.cluster import Guest, Node
+from provd.domain.errors import ClusterFailed
+from provd.domain.provisioning.node_settings import NodeSettings, OtherNodes
+from provd.domain.text.secrets import Secret
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.api.responses import rows
+from provd.proxmox.connection import ClusterConnection
+from provd.proxmox.read.cluster.survey import AT_ONCE
+from provd.proxmox.read.guest_config import GuestConfig
+from provd.proxmox.read.guests import read_guests
+from provd.proxmox.read.node.settings import read_node_settings
+from provd.proxmox.read.probe import each
+
+READ_SECONDS = 19.0
+"""The time limit for the guests, and again for the nodes."""
+
+
+@frozen(eq=False)
+class OtherNodesReader:
+    """Reads from the nodes beside the new one, `name`. It raises nothing, but leaves out what has failed."""
+
+    admin: ClusterAdmin
+    connection: ClusterConnection
+
+    async def guest_configs(
+        self, name: str, guests: Sequence[Guest], password: Secret | None
+    ) -> Mapping[int, GuestConfig]:
+        """Return the configurations of the guests by ID. Without SSH, those on offline nodes are missing."""
+        configs: dict[int, GuestConfig] = {}
+        limit = trio.CapacityLimiter(AT_ONCE)
+
+        async def read_by_api(guest: Guest) -> None:
+            path = f"/nodes/{quote(guest.node, safe='')}/{guest.kind}/{guest.vmid}/config"
+            async with limit:
+                with suppress(ClusterFailed):
+                    [settings] = rows([await api.get(path)], path)
+                    texts = {key: str(value) for key, value in settings.items()}
+                    configs[guest.vmid] = GuestConfig(texts, has_snapshots=False)
+
+        if not guests:
+            return configs
+        with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed):
+            with suppress(ClusterFailed):
+                run = partial(self.admin.run, avoid=name)
+                stored = await read_guests(run, "", [guest.vmid for guest in guests])
+                return {guest.vmid: guest.config for guest in stored}
+            api = await self.connection.api_client(password, avoid={name})
+            await each(read_by_api, [guest for guest in guests if guest.status != "unknown"])
+        return configs
+
+    async def read(
+        self,
+        name: str,
+        nodes: Collection[Node],
+        guests: Sequence[Guest] | None,
+        configs: Mapping[int, GuestConfig],
+        password: Secret | None,
+    ) -> OtherNodes:
+        """Return the settings of `nodes`, and the bridges that `guests` use. None: those are unknown."""
+        settings: dict[str, NodeSettings] = {}
+        silence = f"no response within {READ_SECONDS:.0f} s"
+        unread = {node.name: silence if node.online else "it is offline" for node in nodes}
+        limit = trio.CapacityLimiter(AT_ONCE)
+
+        async def read_node(node: str) -> None:
+            async with limit:
+                try:
+                    settings[node] = await read_node_settings(api.get, node)
+                    del unread[node]
+                except ClusterFailed as exc:
+                    unread[node] = str(exc)
+
+        online = [node.name for node in nodes if node.online]
+        with trio.move_on_after(READ_SECONDS):
+            try:
+                api = await self.connection.api_client(password, avoid={name})
+                await each(read_node, online)
+            except ClusterFailed as exc:
+                unread |= dict.fromkeys(online, str(exc))
+        if guests is None or any(guest.node in online and guest.vmid not in configs for guest in guests):
+            unread["the bridges of all guests"] = "their configurations did not arrive"
+        users = defaultdict[str, list[str]](list)
+        for guest in guests or ():
+            for bridge in configs[guest.vmid].needs(0).bridges if guest.vmid in configs else ():
+                users[bridge].append(guest.label)
+        return OtherNodes(settings=settings, unread=unread, bridge_users=dict(users))

@@ -1,0 +1,61 @@
+"""The settings in which nodes should be alike, from the replies of the API to the differences."""
+
+import pytest
+
+from provd.domain.errors import ClusterFailed
+from provd.domain.provisioning.node_settings import NodeSettings, OtherNodes
+from provd.proxmox.read.node.settings import read_node_settings
+
+USUAL = NodeSettings(repository="enterprise", dns="10.0.0.1", timezone="UTC", bridges=frozenset({"vmbr0"}))
+
+
+async def read(**replies):
+    usual = {"repositories": {"files": []}, "dns": {}, "time": {"timezone": "Etc/UTC"}, "network": []}
+
+    async def get(path):
+        return (usual | replies)[path.rpartition("/")[2]]
+
+    return await read_node_settings(get, "pve1")
+
+
+@pytest.mark.parametrize(
+    ("entries", "repository"),
+    [
+        ([("pve-enterprise", 1), ("pve-no-subscription", True)], "no-subscription"),
+        ([("pve-enterprise", 1), ("pve-no-subscription", 0)], "enterprise"),
+        ([("pve-enterprise", False), ("no-subscription", 1), ("main", 1)], ""),
+        ([("pvetest", 1)], "test"),
+    ],
+)
+async def test_the_repository_is_the_one_from_which_packages_come(entries, repository):
+    rows = [{"Types": ["deb"], "Components": [name], "Enabled": is_on} for name, is_on in entries]
+    flat = {"Types": ["deb"], "Suites": ["./"], "Enabled": 1}
+    assert (await read(repositories={"files": [{"repositories": [flat, *rows]}]})).repository == repository
+
+
+async def test_a_dns_server_on_the_node_itself_does_not_count():
+    found = await read(dns={"dns1": "100.100.100.100", "dns2": "127.0.0.1", "dns3": "10.0.0.1"})
+    assert (found.dns, found.timezone) == ("10.0.0.1", "UTC")
+
+
+async def test_bridges_of_linux_and_open_vswitch_count():
+    kinds = {"vmbr0": "bridge", "vmbr1": "OVSBridge", "bond0": "bond", "eno1": "eth"}
+    found = await read(network=[{"iface": name, "type": kind} for name, kind in kinds.items()])
+    assert found.bridges == {"vmbr0", "vmbr1"}
+
+
+@pytest.mark.parametrize("reply", [None, [], {}, {"files": "none"}])
+async def test_a_strange_reply_is_no_answer(reply):
+    with pytest.raises(ClusterFailed):
+        await read(repositories=reply)
+
+
+def test_without_a_readable_node_nothing_is_shared_and_the_gap_is_named():
+    others = OtherNodes(unread={"pve1": "no response"})
+    assert list(others.differences("pve2", USUAL)) == []
+    assert others.gap("pve2") == "provd could not compare pve2 with pve1 (no response)."
+
+
+def test_the_test_repository_gets_advice_that_needs_no_profile():
+    [difference] = OtherNodes(settings={"pve1": NodeSettings(repository="test")}).differences("pve2", USUAL)
+    assert "profile" not in difference.advice + difference.later
