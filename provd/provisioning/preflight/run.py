@@ -114,6 +114,7 @@ CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (
     network.links,
     identity.nodeid,
     storage.guest_storage,
+    storage.unusable_storage,
     cluster.release,
     cluster.certificate,
     inventory.inventory,

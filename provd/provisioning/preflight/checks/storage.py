@@ -8,6 +8,7 @@ from provd.domain.provisioning.local_storage import (
     LOCAL_STORAGES,
     LocalStorage,
     addition,
+    of_other_systems,
     restriction,
 )
 from provd.host_os.config_backup.browse.diff_versions import machine_of
@@ -25,6 +26,24 @@ def guest_storage(facts: RebuildFacts) -> Check | None:
         return None
     message = f"After the join, provd gives {facts.name} the storage {change.id} for its guests."
     return warning("guest storage", message, change.command)
+
+
+def unusable_storage(facts: RebuildFacts) -> Check | None:
+    """Warn if the cluster expects another thin pool on the new system disk, or has disabled its storage."""
+    storages = facts.survey.storages if isinstance(facts.survey, Survey) else None
+    if (own := _new_storage(facts)) is None or storages is None:
+        return None
+    name = "unusable storage"
+    for storage in filter(own.has_place_of, of_other_systems(own, facts.name, storages)):
+        message = (
+            f"The installer creates no thin pool {storage.pool}/{storage.thinpool}, so guests on the storage "
+            f"{storage.id} cannot run on {facts.name}."
+        )
+        return warning(name, message, advice=how_to_restrict(facts, storage.id))
+    entries = [storage for storage in storages if own.is_defined_by(storage)]
+    if entries and all(storage.disabled for storage in entries):
+        return warning(name, f"{entries[0].id} is disabled, so no guest can use the disk of {facts.name}.")
+    return None
 
 
 def adds_storage(facts: RebuildFacts) -> bool:

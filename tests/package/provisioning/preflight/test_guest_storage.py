@@ -16,7 +16,7 @@ from provd.domain.provisioning.local_storage import (
     restriction,
 )
 from provd.operations.step import Situation
-from provd.provisioning.preflight.checks.storage import adds_storage
+from provd.provisioning.preflight.checks.storage import adds_storage, unusable_storage
 from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
@@ -108,3 +108,14 @@ def test_only_an_announced_storage_is_added_also_by_a_retry(announced, earlier, 
 def test_a_former_node_is_new_unless_its_backup_is_restored():
     assert adds_storage(evolve(NEW, restoration=Restoration(last_saved=system())))
     assert not adds_storage(evolve(NEW, restoration=facts_of(system(), runs=False).restoration))
+
+
+def test_the_plan_names_a_storage_that_the_new_node_cannot_use():
+    def check(*storages):
+        return unusable_storage(evolve(seen(storages=storages), host=host(hostname="new")))
+
+    other = check(evolve(LVM, thinpool="vms"))
+    assert "no thin pool pve/vms" in other.message
+    assert "pvesm set local-lvm --nodes" in other.advice
+    assert "local-lvm is disabled" in check(evolve(LVM, disabled=True)).message
+    assert check(LVM, ZFS, evolve(LVM, id="vms", thinpool="vms", nodes=("pve1",))) is None
