@@ -169,6 +169,8 @@ def _filters_of_name(name: str) -> list[Patterns]:
     if form_of(name) is not NameForm.LINK:
         return []
     bus, _, rest = name.removeprefix(BY_ID).partition("-")
+    if is_placeholder(rest):
+        return []
     by_link: list[Patterns] = [{"DEVLINKS": f"*{name}*"}] if _COMPLETE_LINK.search(name) else []
     serial = rest.rpartition("_")[2]
     by_serial: list[Patterns] = [] if is_placeholder(serial) else [{"ID_SERIAL_SHORT": serial}]

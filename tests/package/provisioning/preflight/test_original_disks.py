@@ -95,3 +95,10 @@ def test_the_plan_for_an_unseen_machine_warns_of_disks_with_the_same_serial_numb
 def test_a_link_does_not_become_a_filter_for_its_placeholder(links):
     patterns = serial_filter(DiskSelection(names=tuple(f"/dev/disk/by-id/{link}" for link in links)))
     assert not is_placeholder(patterns.get("ID_SERIAL_SHORT", "S1ABC"))
+
+
+@pytest.mark.parametrize(
+    "link", ["wwn-0x0000000000000000", "nvme-eui.0000000000000000", "virtio-0123456789ABCDEF"]
+)
+def test_a_link_that_is_only_a_placeholder_is_no_filter(link):
+    assert serial_filter(DiskSelection(names=(f"/dev/disk/by-id/{link}",))) == {}
