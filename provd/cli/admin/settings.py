@@ -163,8 +163,8 @@ def confirm_network(
 def forget_dhcp_server(client: Client) -> None:
     """Say that the DHCP server on provd's machine is gone.
 
-    provd leaves UDP port 67 free for a server that has used it exclusively. After this command it takes the
-    port, and such a server cannot start while provd runs.
+    provd leaves UDP port 67 free for a server that has used it exclusively. After this command it may take
+    the port, and such a server then cannot start while provd runs.
     """
     client.request("DELETE", f"{API}/dhcp-server")
     click.echo("provd no longer leaves UDP port 67 free for another server", err=True)

@@ -19,7 +19,10 @@ log = logging.getLogger("provd.netboot.dhcp.reservation")
 
 FILE_NAME = "other-dhcp-server"
 ABSENT = "provd leaves UDP port 67 free for a DHCP server that has used it exclusively, and does not find it"
-ADVICE = "PXE boot waits until that server runs. If it is gone, run `provd settings forget-dhcp-server`."
+ADVICE = (
+    "PXE boot waits until that server runs and shares the port, as dnsmasq does with bind-interfaces. "
+    "If it is gone, run `provd settings forget-dhcp-server`."
+)
 WAITING = f"{ABSENT}. {ADVICE.removesuffix('.')}"
 
 
