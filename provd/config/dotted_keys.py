@@ -43,6 +43,7 @@ class Nesting:
 
     def _merge(self, given: Sequence[_Given], kinds: Kinds, path: KeyPath) -> object:
         """Return one value for all that is given for the key `path`. Only mappings can be combined."""
+        given = [given[0], *(other for other in given[1:] if not self._is_cleared(other, given[0]))]
         if any(isinstance(entry.value, dict) for entry in given):
             given = [entry for entry in given if entry.value is not None]
         first, *others = given
@@ -64,6 +65,10 @@ class Nesting:
             key: self._merge(entries, _kinds_of(key, kinds), (*path, key))
             for key, entries in _by_key(mappings, kinds).items()
         }
+
+    def _is_cleared(self, later: _Given, first: _Given) -> bool:
+        """Whether an own `null` removes a value from a YAML merge."""
+        return first.value is None and self._gives_way(later, first)
 
     def _gives_way(self, later: _Given, first: _Given) -> bool:
         """Whether a YAML merge has put `later` into the innermost mapping that also has `first`."""

@@ -115,3 +115,9 @@ def test_the_api_accepts_them_in_the_options_of_a_host():
     assert options(**dict(dotted(address, "address."))) == options(address=address)
     with pytest.raises(Invalid, match=r"options\.address\.dns: is given twice"):
         options(address=address, **{"address.dns": "192.0.2.2"})
+
+
+@pytest.mark.parametrize("inherited", ["lvm.hdsize: 50", "lvm: {hdsize: 50}"])
+def test_null_clears_a_merged_key_in_either_spelling(inherited):
+    cleared = f"server_types: {{nuc: {{<<: {{{inherited}}}, {BASICS}, lvm: null}}}}"
+    assert parsed(cleared) == parsed(f"server_types: {{nuc: {{{BASICS}}}}}")
