@@ -142,7 +142,8 @@ printf 'vfio\\nvfio_iommu_type1\\nvfio_pci\\n' >"$r/etc/modules-load.d/provd-vfi
 update-initramfs -u -k all >&2 && restart_wanted && echo "$1"
 """
 
-# The cluster may know the storage from other nodes, or from the time before the rebuild.
+# The cluster may know the storage from other nodes, or from the time before the rebuild. With
+# `script_follows`, the owner's script can still create a thin pool.
 STORAGE = """\
 id="$1" type="$2" source="$3" host="$(hostname | cut -d . -f 1)" config="$r/etc/pve/storage.cfg"
 shift 3
@@ -150,7 +151,8 @@ case "$type" in
     zfspool) zfs list "$source" >/dev/null || exit; set -- --pool "$source" "$@" ;;
     lvm) vgs "$source" >/dev/null || exit; set -- --vgname "$source" "$@" ;;
     lvmthin)
-        lvs "$source" >/dev/null || exit
+        vgs "${source%/*}" >/dev/null || exit
+        [ -n "${script_follows:-}" ] || lvs "$source" >/dev/null || exit
         set -- --vgname "${source%/*}" --thinpool "${source#*/}" "$@"
         ;;
     dir)
@@ -164,7 +166,7 @@ if grep -q "^[a-z]*: $id\\$" "$config"; then
         awk -v id="$id" -v key="$1" '/^[a-z]+: / { ours = $2 == id } ours && $1 == key { print $2 }' "$config"
     }
     pool="$(option vgname)/$(option thinpool)"
-    if [ -n "${pool#*/}" ] && ! lvs "$pool" >/dev/null; then
+    if [ -z "${script_follows:-}" ] && [ -n "${pool#*/}" ] && ! lvs "$pool" >/dev/null; then
         echo "the cluster's storage $id needs the thin pool $pool" >&2
         exit 1
     fi

@@ -140,8 +140,13 @@ cd "$PROVD_ROOT/../disks" 2>/dev/null && for disk in $(grep -lsE "LVM2|osd" */ki
 done
 exit 0
 """
-# The volumes that the installer creates on a large disk, in bytes.
+# The volumes that the installer creates on a large disk, in bytes. The machine's `thin-pools` names others.
 _LVS = """\
+case "$*" in pve/*)
+    [ "$(findmnt -n -o FSTYPE /)" != zfs ] || exit 5
+    { cat "$PROVD_ROOT/../thin-pools" 2>/dev/null || echo pve/data; } | grep -qx "$*"
+    exit;;
+esac
 case "$*" in *lv_name,lv_size,lv_metadata_size*)
     printf '  %s\\n' 'data 214748364800 2147483648' 'root 103079215104' 'swap 8589934592';;
 esac

@@ -163,6 +163,7 @@ def steps_of(profile: Profile) -> Iterator[SetupStep]:
             take=script(scripts.SSH_KEYS, *profile.ssh_keys),
             advice="Check the files in /root/.ssh on the host",
         )
+    script_follows = "script_follows=yes\n" if profile.script else ""
     for storage in profile.storage or ():
         source = storage.pool or storage.path or storage.vgname or ""
         options = ["--content", ",".join(storage.content)]
@@ -170,7 +171,7 @@ def steps_of(profile: Profile) -> Iterator[SetupStep]:
             source += f"/{storage.thinpool}"
         yield SetupStep(
             title=f"storage {storage.id}",
-            take=script(scripts.STORAGE, storage.id, storage.type, source, *options),
+            take=script(script_follows + scripts.STORAGE, storage.id, storage.type, source, *options),
             advice="Create what is missing on the host, then add it in Proxmox VE: Datacenter → Storage",
             state=State.JOINING,
         )

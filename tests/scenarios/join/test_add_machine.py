@@ -177,6 +177,21 @@ async def test_a_node_gets_the_installers_thin_pool_beside_another_one(world: Wo
     assert "new has no vms. To take it away from that node, run `pvesm set vms --nodes pve1`" in said
 
 
+@pytest.mark.parametrize(("pools", "added"), [("pve/vms", []), ("pve/vms\npve/data", ["local-lvm"])])
+async def test_a_thin_pool_that_the_owners_script_has_made_counts(world: World, pools, added) -> None:
+    with world.cluster.edit() as state:
+        state.storages.append(
+            Storage(storage="vms", type="lvmthin", options={"vgname": "pve", "thinpool": "vms"})
+        )
+    await world.start()
+    machine = world.machine(2)
+    (machine.directory / "thin-pools").write_text(f"{pools}\n")
+    _, over = await world.whole_rebuild(machine)
+    assert (over["outcome"], over["detail"]) == ("done", "")
+    assert [storage.storage for storage in world.cluster.read().storages[2:]] == added
+    assert not any("pvesm set" in message for message in await world.messages(over))
+
+
 @pytest.mark.simulated
 async def test_a_storage_that_cannot_be_added_is_unfinished_until_a_repair(tmp_path, monkeypatch) -> None:
     async with open_world(tmp_path, trusted=True) as world:

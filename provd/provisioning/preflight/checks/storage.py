@@ -34,7 +34,9 @@ def unusable_storage(facts: RebuildFacts) -> Check | None:
     if (own := _new_storage(facts)) is None or storages is None:
         return None
     name = "unusable storage"
-    for storage in filter(own.has_place_of, of_other_systems(own, facts.name, storages)):
+    # The profile's script may create the pool. If it does not, the log of the operation says so.
+    lacking = of_other_systems(own, facts.name, storages) if not facts.profile.script else ()
+    for storage in filter(own.has_place_of, lacking):
         message = (
             f"The installer creates no thin pool {storage.pool}/{storage.thinpool}, so guests on the storage "
             f"{storage.id} cannot run on {facts.name}."

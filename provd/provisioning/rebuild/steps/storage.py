@@ -3,6 +3,7 @@
 import trio
 
 from provd.domain.activity import Event, Level
+from provd.domain.cluster.cluster import Storage
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
 from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.install_plan import RAIDS
@@ -18,6 +19,12 @@ from provd.operations.step import Step
 from provd.provisioning.rebuild.options import if_announced
 
 ADD_SECONDS = 120.0
+
+
+async def _has_thin_pool(context: Context, storage: Storage) -> bool:
+    """Whether the storage is a thin pool that the node has."""
+    pool = f"{storage.pool}/{storage.thinpool}"
+    return bool(storage.thinpool and await run_script(context.run, '! lvs "$1" >&2 || echo yes', pool))
 
 
 async def _add_storage(context: Context) -> str:
@@ -36,13 +43,19 @@ async def _add_storage(context: Context) -> str:
             own = LOCAL_STORAGES[options_key(filesystem)]
             storages = await admin.storages(context.password)
             nodes = [cluster_node.name for cluster_node in (await admin.cluster(context.password)).nodes]
-            if change := addition(own, node, storages):
+            lacking = of_other_systems(own, node, storages)
+            # The owner's script can have made such a pool, also in place of the installer's.
+            made = [storage for storage in lacking if await _has_thin_pool(context, storage)]
+            change = addition(own, node, storages)
+            if change and made and not await run_script(context.run, f"! {own.probe} >&2 || echo yes"):
+                change = None
+            if change:
                 await run_script(context.run, f"{own.probe} && {change.command}")
     except (ClusterFailed, ProfileFailed, SshFailed, trio.TooSlowError) as exc:
         by_hand = f". Correct that, and repair the host or run `{change.command}` on it" if change else ""
         message = f"could not add the storage for guests on {node}: {str(exc) or 'it took too long'}{by_hand}"
         raise context.incomplete(Event.PROFILE_FAILED, message) from exc
-    for storage in of_other_systems(own, node, storages):
+    for storage in (storage for storage in lacking if storage not in made):
         command = restriction(storage, node, nodes).command
         message = (
             f"the system disk of {node} has no {storage.id}. To take it away from that node, run `{command}`"

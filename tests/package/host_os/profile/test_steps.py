@@ -208,6 +208,8 @@ async def test_a_thin_pool_must_exist_and_not_only_its_volume_group(host: FakeRo
     assert [call for call in host.calls() if call.startswith("pvesm")] == [
         "pvesm add lvmthin data --nodes pve3 --vgname pve --thinpool data --content images"
     ]
+    await apply(host, Profile(storage=(evolve(data, id="vms", thinpool="vms"),), script="makes-the-pool.sh"))
+    assert "pvesm set vms --nodes pve1,pve3" in host.calls()
 
 
 async def test_a_certificate_for_the_name_of_the_host(host: FakeRoot) -> None:
