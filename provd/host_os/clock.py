@@ -38,19 +38,19 @@ async def set_clock(run: Run, reference: Clock, *, may_go_back: bool) -> str:
     A system that has reached a time server is left alone. Raises `ProfileFailed` if the clock is ahead and
     may not go back, or if it is still wrong afterwards.
     """
-    ahead = await _seconds_ahead(run, reference)
+    ahead = await seconds_ahead(run, reference)
     if not ahead or await run_script(run, _IS_SYNCHRONIZED) == "yes":
         return ""
     error = f"{duration(abs(ahead))} {'ahead' if ahead > 0 else 'behind'}"
     if ahead > 0 and not may_go_back:
         raise ProfileFailed(f"it is {error} of provd's, and provd cannot tell which one is right")
     await run_script(run, _SET_CLOCK, str(await reference()))
-    if await _seconds_ahead(run, reference):
+    if await seconds_ahead(run, reference):
         raise ProfileFailed(f"it was {error}, and is still wrong")
     return f"its clock was {error}"
 
 
-async def _seconds_ahead(run: Run, reference: Clock) -> int:
+async def seconds_ahead(run: Run, reference: Clock) -> int:
     """Return how many seconds the system's clock is ahead of `reference`: negative if behind, 0 if tolerable.
 
     The reference is read before and after, so a slow answer does not count as a wrong clock.

@@ -1,11 +1,13 @@
 """The settings in which a new node should be like the other nodes, and how it differs from them."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from shlex import quote
 from types import MappingProxyType
 
 from attrs import frozen
 
 from provd.domain.provisioning.profile import Repositories
+from provd.domain.provisioning.timezones import TIMEZONES
 from provd.domain.text.wording import listed
 
 TEST_REPOSITORY = "test"
@@ -21,6 +23,8 @@ class NodeSettings:
     """The first DNS server that is not on the node itself."""
     timezone: str = ""
     bridges: frozenset[str] = frozenset()
+    management: str = ""
+    """The interface with the gateway, like `vmbr0`, or `vmbr0.10` for a VLAN."""
 
 
 @frozen
@@ -71,13 +75,7 @@ class OtherNodes:
             message = f"{name} has the DNS server {own.dns}, but the other nodes have {shared.dns}."
             yield _in_profile("dns", name, message, f"`dns: [{shared.dns}]`")
         if own.timezone and shared.timezone and own.timezone != shared.timezone:
-            setting = f"`timezone: {shared.timezone}` in its options or its server type"
-            yield Difference(
-                "time zone",
-                f"{name} has the time zone {own.timezone}, but the other nodes have {shared.timezone}.",
-                f"Set {setting}.",
-                f"Run `timedatectl set-timezone {shared.timezone}` on it, and set {setting}.",
-            )
+            yield _other_timezone(name, own.timezone, shared.timezone)
         if missing := sorted((shared.bridges - own.bridges) & self.bridge_users.keys()):
             guests = dict.fromkeys(guest for bridge in missing for guest in self.bridge_users[bridge])
             bridges = f"the bridge{'s' if len(missing) > 1 else ''} {listed(missing)}"
@@ -97,6 +95,15 @@ def _other_repository(name: str, own: str, shared: str) -> Difference:
         return Difference("repositories", message, f"After the installation, add {where}", f"Add {where}")
     key = " and its `subscription_key`" if shared == Repositories.ENTERPRISE else ""
     return _in_profile("repositories", name, message, f"`repositories: {shared}`{key}")
+
+
+def _other_timezone(name: str, own: str, shared: str) -> Difference:
+    message = f"{name} has the time zone {own}, but the other nodes have {shared}."
+    command = f"`timedatectl set-timezone {quote(shared)}` on it"
+    if shared not in TIMEZONES:  # The installer refuses old names, such as US/Eastern.
+        return Difference("time zone", message, f"After the installation, run {command}.", f"Run {command}.")
+    setting = f"`timezone: {shared}` in its options or its server type"
+    return Difference("time zone", message, f"Set {setting}.", f"Run {command}, and set {setting}.")
 
 
 def _in_profile(subject: str, name: str, message: str, setting: str) -> Difference:

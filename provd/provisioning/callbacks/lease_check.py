@@ -12,10 +12,12 @@ from attrs import Factory, frozen
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import CannotInstall
 from provd.domain.hosts import HostId, IPAddress, Mac, OperationId, StaticAddress
+from provd.domain.operations import Kind
 from provd.operations.runner import Operations
 from provd.provisioning.callbacks.active_host import ActiveHost
 from provd.provisioning.preflight.address_conflicts import AddressConflict, known_conflict
 from provd.store import activity
+from provd.store.cluster import node_machines
 from provd.store.host_changes import AppState
 
 
@@ -62,6 +64,8 @@ class LeaseCheck:
             lease, is_proven = find_lease(ip_address(sender), self.mac_of(sender), reported, nic, own)
         except ValueError:  # The request came through a Unix socket.
             return ""
+        if self._is_own(active, lease):
+            return ""
         if (conflict := self.app_state.store.read(lambda db: known_conflict(db, host, lease, own))) is None:
             return ""
         if is_proven and conflict.is_certain:
@@ -69,7 +73,7 @@ class LeaseCheck:
             await self.runner.fail(active.operation.id, error)
             return str(error)
         if not self._has_logged(active, Event.HOST_LEASE_DOUBTFUL):
-            doubt = f"that {conflict.who} has had last. That is harmless if its lease has ended"
+            doubt = f"that {conflict.who} may have. That is harmless in another network, or if it is free now"
             if not is_proven:
                 doubt = f"of {conflict.who}. That is harmless if it asked through a router or another card"
             message = (
@@ -83,6 +87,13 @@ class LeaseCheck:
             )
         return ""
 
+    def _is_own(self, active: ActiveHost, lease: IPAddress) -> bool:
+        """Whether the host's node, or its earlier system, has had this address."""
+        nodes = self.app_state.store.read(node_machines.current)
+        if any(node.is_called(active.host.hostname) and str(lease) in node.addresses for node in nodes):
+            return True
+        return lease == active.host.ip and not active.operation.is_first_installation
+
     def _has_logged(self, active: ActiveHost, event: Event) -> bool:
         return self.app_state.store.read(lambda db: activity.has_in(db, active.operation.id, [event]))
 
@@ -90,12 +101,14 @@ class LeaseCheck:
         """Return the error with the other owner of the address, and the two ways on."""
         name = active.host.hostname
         has_erased = self._has_logged(active, Event.DISKS_ERASING)
+        again = f"run `provd host rebuild {name}`" if active.operation.kind is Kind.REBUILD else "start again"
+        gone = f"If {conflict.host} is gone, run `provd host remove {conflict.host} --cluster keep` instead."
         return CannotInstall(
             f"DHCP has given {name} {conflict.address}, which is the address of {conflict.who}, and the "
             f"installer would keep it. {'It was not installed' if has_erased else 'Nothing was erased'}.",
             advice=[
                 f"Give it a free address with `provd host edit {name} --address CIDR --gateway IP --dns IP`, "
-                f"or reserve one for {nic} in your DHCP server. Then start again.",
-                f"Also take {conflict.address} out of the range of your DHCP server.",
+                f"or reserve one for {nic} in your DHCP server. Then {again}.",
+                gone if conflict.host else f"Also take {conflict.address} out of your DHCP server's range.",
             ],
         )

@@ -82,7 +82,7 @@ class SystemAdder:
         target = self.reader.for_host(target, host)
         # The installer has not checked that its address is free, so that counts as new to the host.
         host = evolve(target.system.given_to(host), ip=None)
-        facts = await self.preflight.collect(host.id, request.cluster_password, future=host)
+        facts = await self.preflight.collect(host.id, request.cluster_password, future=host, is_addition=True)
         if facts.cluster_node is not None:
             raise _name_is_taken(host.hostname)
         host = evolve(facts.host, ip=target.system.ip)

@@ -41,6 +41,8 @@ class AddressConflict:
     """What has the address, in words. Empty if provd could not probe the address."""
     is_certain: bool = False
     """Whether provd itself or a node has the address, or a guest or host has it in its configuration."""
+    host: str = ""
+    """The name of the registered host that has it, if that is no node."""
 
     @classmethod
     def of_nic(cls, address: IPAddress, mac: Mac) -> "AddressConflict":
@@ -113,7 +115,7 @@ def known_conflict(
         if other.id != host.id and other.mac not in own and (is_configured or address == other.ip):
             # The installer has made a ready host's lease permanent.
             is_certain = is_configured or other.state is State.READY
-            conflicts.append(AddressConflict(address, f"host {other.hostname}", is_certain))
+            conflicts.append(AddressConflict(address, f"host {other.hostname}", is_certain, other.hostname))
     record = with_guests(infrastructure_guests.get(db), found or found_guests.of(db, host.id))
     conflicts += _guest_conflicts(address, own, record)
     return max(conflicts, key=lambda conflict: conflict.is_certain, default=None)

@@ -114,6 +114,7 @@ class Preflight:
         final_backup_plan: FinalBackupPlan | None = None,
         keep_entry: bool = False,
         is_move: bool = False,
+        is_addition: bool = False,
         new_cluster: str = "",
         disks: tuple[str, ...] = (),
         restore: Restore | None = None,
@@ -183,6 +184,7 @@ class Preflight:
                 final_backup_plan=final_backup_plan,
                 keep_entry=keep_entry,
                 is_move=is_move,
+                is_addition=is_addition,
                 new_cluster=new_cluster,
             ),
         )

@@ -152,6 +152,8 @@ class RebuildChoices:
     """The name of the cluster that provd creates, until it exists."""
     is_move: bool = False
     """Whether the node gets a new disk or machine, and keeps its system until then."""
+    is_addition: bool = False
+    """Whether a system that the owner has installed becomes a new node."""
     is_rehearsal: bool = False
     is_other_machine: bool = False
     """Whether a replacement gives the host another machine than that of its old system."""

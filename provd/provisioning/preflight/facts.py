@@ -127,6 +127,11 @@ class RebuildFacts(StopFacts):
         return is_new and self.cluster_node is None and self.host.layout is None
 
     @property
+    def is_first_system(self) -> bool:
+        """Whether the host gets its first system, from provd or from the owner."""
+        return self.is_first_installation or self.choices.is_addition
+
+    @property
     def disks(self) -> tuple[Disk, ...] | None:
         """Return the disks of the running node, else those of the last hardware report, else None."""
         if self.contents and self.machine is not None:

@@ -1,8 +1,11 @@
 """Adds what a new node has to fit to the facts of a preflight."""
 
+from collections.abc import Collection
+
 from attrs import evolve, frozen
 
 from provd.domain.cluster.cluster import Survey
+from provd.domain.guests.infrastructure_guests import KnownGuest
 from provd.domain.provisioning.found_guests import FoundGuests
 from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.read.read_node import SystemReader
@@ -12,6 +15,7 @@ from provd.provisioning.preflight.fact_groups import NewNodeFacts
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.other_nodes import OtherNodesReader
 from provd.proxmox.access import ClusterAccess
+from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.node.services import candidates
 from provd.store.baremetal import inspections
 
@@ -47,20 +51,28 @@ class NewNodeReader:
         """Return `new` with the guests. For a host that joins, add the nodes and the files of its name."""
         name = facts.name
         configs = await self.other_nodes.guest_configs(name, survey.guests or (), password)
-        inherits = facts.cluster is not None and facts.is_first_installation
-        if survey.guests is not None:
-            record = survey.infrastructure_guests
-            record = record.seeing(candidates(survey.guests, configs, record))
-            record = record.only({guest.vmid for guest in survey.guests})
-            left = (guest for guest in survey.guests if inherits and facts.is_this_host(guest.node))
-            # Only its configuration has the name of such a guest.
-            inherited = (record.candidates.get(guest.vmid, guest).label for guest in left)
-            found = FoundGuests(everyone=tuple(record.candidates.values()), inherited=tuple(inherited))
-            new = evolve(new, guests=found)
-        if facts.cluster is None:
+        inherits = facts.cluster is not None and facts.is_first_system
+        if facts.cluster is not None:
+            others = await self.other_nodes.read(name, facts.cluster.nodes, survey.guests, configs, password)
+            has_directory = inherits and name in await self.used_names.directories()
+            new = evolve(new, others=others, has_directory=has_directory)
+        if survey.guests is None:
             return new
-        return evolve(
-            new,
-            others=await self.other_nodes.read(name, facts.cluster.nodes, survey.guests, configs, password),
-            has_directory=inherits and name in await self.used_names.directories(),
+        record = survey.infrastructure_guests
+        record = record.seeing(candidates(survey.guests, configs, record))
+        known = record.only({guest.vmid for guest in survey.guests}).candidates
+        left = (guest for guest in survey.guests if inherits and facts.is_this_host(guest.node))
+        nodes = new.others.settings.values() if new.others is not None else ()
+        networks = {node.management for node in nodes if node.management} or {"vmbr0"}
+        found = FoundGuests(
+            everyone=tuple(_seen_from(networks, guest, configs.get(vmid)) for vmid, guest in known.items()),
+            # Only its configuration has the name of such a guest.
+            inherited=tuple(known.get(guest.vmid, guest).label for guest in left),
         )
+        return evolve(new, guests=found)
+
+
+def _seen_from(networks: Collection[str], guest: KnownGuest, config: GuestConfig | None) -> KnownGuest:
+    """Return the guest with its addresses outside the management `networks` as reported, and so uncertain."""
+    outside = config.addresses_outside(networks) if config is not None else frozenset()
+    return evolve(guest, configured=guest.configured - outside, reported=guest.reported | outside)

@@ -195,6 +195,17 @@ class GuestConfig:
         pattern = r"=((?:[0-9a-f]{2}:){5}[0-9a-f]{2})(?:,|$)|\bip6?=([0-9a-f.:]+)/"
         return frozenset(mac or ip for nic in nics for mac, ip in re.findall(pattern, nic.lower()))
 
+    def addresses_outside(self, networks: Collection[str]) -> frozenset[str]:
+        """Return the static IP addresses of the NICs that are on none of `networks`, like `vmbr0.10`."""
+        settings: dict[str, str] = {}
+        for key in filter(re.compile(r"net\d+").fullmatch, self.settings):
+            nic = self.options(key)
+            tag = nic.get("tag", "1")
+            if nic.get("bridge", "") + ("" if tag == "1" else f".{tag}") not in networks:
+                cloud_init = key.replace("net", "ipconfig")
+                settings |= {key: f"ip={nic.get('ip', '')}", cloud_init: self.settings.get(cloud_init, "")}
+        return evolve(self, settings=settings).addresses
+
     @property
     def marks(self) -> tuple[set[str], ...]:
         """The values that tell the guest from others with its ID, each as a set that is empty if unknown.

@@ -4,6 +4,7 @@ import pytest
 
 from provd.domain.errors import ClusterFailed
 from provd.domain.provisioning.node_settings import NodeSettings, OtherNodes
+from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.node.settings import read_node_settings
 
 USUAL = NodeSettings(repository="enterprise", dns="10.0.0.1", timezone="UTC", bridges=frozenset({"vmbr0"}))
@@ -59,3 +60,29 @@ def test_without_a_readable_node_nothing_is_shared_and_the_gap_is_named():
 def test_the_test_repository_gets_advice_that_needs_no_profile():
     [difference] = OtherNodes(settings={"pve1": NodeSettings(repository="test")}).differences("pve2", USUAL)
     assert "profile" not in difference.advice + difference.later
+
+
+def test_a_time_zone_that_the_installer_refuses_is_set_afterwards():
+    [difference] = OtherNodes(settings={"pve1": NodeSettings(timezone="US/Eastern")}).differences(
+        "pve2", USUAL
+    )
+    assert "timezone:" not in difference.advice + difference.later
+
+
+@pytest.mark.parametrize(
+    ("nic", "is_outside"),
+    [
+        ("bridge=vmbr0", False),
+        ("bridge=vmbr0,tag=1", False),
+        ("bridge=vmbr1,tag=10", False),
+        ("bridge=vmbr0,tag=66", True),
+        ("bridge=vmbr9", True),
+    ],
+)
+def test_only_a_guest_in_a_network_of_the_nodes_certainly_has_its_address_there(nic, is_outside):
+    container = GuestConfig.parse(f"net0: name=eth0,{nic},hwaddr=BC:24:11:00:00:03,ip=10.0.0.40/24")
+    machine = GuestConfig.parse(
+        f"net2: virtio=BC:24:11:00:00:03,{nic}\tipconfig2: ip=10.0.0.40/24,gw=10.0.0.1"
+    )
+    for config in (container, machine):
+        assert config.addresses_outside({"vmbr0", "vmbr1.10"}) == ({"10.0.0.40"} if is_outside else set())

@@ -79,18 +79,18 @@ class Site:
         """Read the plan, start the installation, and wait for its end."""
         name = self.host["hostname"]
         if way == "rebuild API":
-            await self._by_api(f"{self.path}/rebuild", {})
+            await self.start_by_api(f"{self.path}/rebuild", {})
         elif way == "install API":
             inspection = await self.world.call("GET", f"{self.path}/inspection")
             disks = inspection["proposal"]["disks"]
             request = {"inspection": inspection["operation_id"], "hostname": name, "disks": disks}
-            await self._by_api(f"{self.path}/install", request)
+            await self.start_by_api(f"{self.path}/install", request)
         elif way == CREATE:
-            await self._by_api("/api/cluster/create", {"name": "home", "hosts": [self.host["id"]]})
+            await self.start_by_api("/api/cluster/create", {"name": "home", "hosts": [self.host["id"]]})
         else:
             await self._by_command(f"host {'install' if way.startswith('install') else 'rebuild'} {name}")
 
-    async def _by_api(self, path, request):
+    async def start_by_api(self, path, request):
         plan = await self.world.client.post(f"{path}?dry_run=true", json=request)
         self.plan = json.dumps(plan.json(), ensure_ascii=False)
         response = await self.world.client.post(path, json=request)

@@ -7,10 +7,11 @@ import pytest
 import trio
 import yaml
 
+from deploy.lab.cluster.state import Guest
 from deploy.lab.runtime import true_time
 from provd.domain.activity import Event
 from provd.domain.lifecycle import State
-from scenarios.first_installations.generator import FORMER, ROUTER, YEAR, Draw
+from scenarios.first_installations.generator import CREATE, FORMER, ROUTER, YEAR, Draw
 from scenarios.first_installations.judge import bridges_of, findings, settings_of
 from scenarios.first_installations.site import LEASE, open_site
 
@@ -142,3 +143,71 @@ async def test_a_retry_still_takes_the_repository_and_compares(tmp_path):
         site.world.set_faults(corosync_fails=False)
         await site.finish(await site.world.call("POST", f"{site.path}/rejoin", expect=202))
         assert list(findings(site)) == []
+
+
+def add_container(world, network):
+    with world.cluster.edit() as state:
+        config = {"net0": f"name=eth0,{network},hwaddr=BC:24:11:00:00:03,ip={LEASE}/24"}
+        state.guests.append(Guest(vmid=140, node="pve1", type="lxc", status="stopped", config=config))
+
+
+async def test_a_guest_in_another_network_is_only_a_warning(tmp_path):
+    async with open_site(tmp_path, Draw()) as site:
+        add_container(site.world, "bridge=vmbr0,tag=66")
+        await site.install()
+        assert (site.result["outcome"], site.said) == ("done", "")
+        assert Event.HOST_LEASE_DOUBTFUL in await site.world.events(site.result)
+
+
+async def test_a_nodes_own_address_is_no_conflict(tmp_path):
+    async with open_site(tmp_path, Draw()) as site:
+        await site.install()
+        add_container(site.world, "bridge=vmbr0")
+        await site.command("cluster check")
+        assert LEASE in site.world.rows("SELECT record FROM servers")[0][0]
+        await site.start("rebuild API")
+        assert site.result["outcome"] == "done"
+        assert site.machine.wipes() == 2
+
+
+async def test_a_host_that_is_gone_can_be_removed_for_its_address(tmp_path):
+    async with open_site(tmp_path, Draw(lease_owner="host")) as site:
+        await site.install()
+        [command] = re.findall(r"`provd (host remove [^`]+)`", site.said)
+        assert (await site.command(f"{command} --yes"))[0] == 0
+        await site.world.power_off(site.machine)
+        await site.start("rebuild API")
+        assert (site.result["outcome"], site.said) == ("done", "")
+
+
+@pytest.mark.parametrize("has_subscription", [False, True])
+async def test_a_system_that_the_owner_has_installed_follows_the_same_rules(tmp_path, has_subscription):
+    drawn = Draw(repositories=("no-subscription",), former="guests", second_bridge="used")
+    async with open_site(tmp_path, drawn) as site:
+        request = {"onto": await site.world.install_by_hand(site.machine, FORMER), "server_type": "nuc"}
+        with (site.machine.root / "etc/network/interfaces").open("a") as interfaces:
+            interfaces.write("\niface vmbr1 inet manual\n\tbridge-ports none\n")
+        if has_subscription:
+            with (site.machine.root / "usr/local/bin/pvesubscription").open("a") as program:
+                program.write("echo 'key: pve2c-0123456789'\n")
+        await site.start_by_api("/api/fresh-system/join", request)
+        for text in (site.plan, site.said):
+            assert re.search(r"inherit\w+ VM 300", text)
+            assert "vmbr1" not in text
+        repository = "enterprise" if has_subscription else "no-subscription"
+        assert settings_of(site.machine.root)["repository"] == repository
+        assert ("has the repository enterprise" in site.said) is has_subscription
+
+
+async def test_the_second_host_of_a_new_cluster_names_another_time(tmp_path):
+    async with open_site(tmp_path, Draw(way=CREATE, nodes=0, clock=14 * YEAR)) as site:
+        world = site.world
+        await site.register()
+        second = world.machine(50)
+        request = {"name": "home", "hosts": [site.host["id"], (await world.register(second))["id"]]}
+        first, later = (await world.call("POST", "/api/cluster/create", request, expect=202))["operations"]
+        world.power_on(second)
+        await world.reported(later, Event.PROFILE_STARTED)
+        await site.finish(first)
+        assert "clock of nuc1" in site.said
+        assert "clock of nuc2 differs" in (await world.until_over(later))["detail"]

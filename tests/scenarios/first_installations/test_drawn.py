@@ -39,6 +39,7 @@ async def follow_the_advice(site):
     if site.result:
         [advised] = re.findall(r"`provd (host edit \S+) --address CIDR --gateway IP --dns IP`", site.said)
         assert advised == f"host edit {name}"
+        assert f"Then run `provd host rebuild {name}`" in site.said
     assert (await site.command(f"host edit {name} {address}"))[0] == 0
     await site.world.power_off(site.machine)
     await site.start("rebuild API" if site.result else site.draw.way)

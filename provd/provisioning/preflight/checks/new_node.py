@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator
 
+from attrs import evolve
+
 from provd.domain.checks import Check, ok, warning
 from provd.domain.failures import NoPlan
 from provd.domain.hosts import StaticAddress
@@ -9,6 +11,7 @@ from provd.domain.provisioning.network import is_on_the_node
 from provd.domain.provisioning.node_settings import NodeSettings
 from provd.domain.provisioning.profile import Repositories
 from provd.domain.text.wording import listed
+from provd.host_os.restore.interfaces import MAIN, stanzas
 from provd.provisioning.preflight.facts import RebuildFacts
 
 SUBNET = "subnet"
@@ -21,43 +24,57 @@ def compared_with_others(facts: RebuildFacts) -> Iterator[Check]:
     if others is None or isinstance(facts.plan, NoPlan):
         return
     own = _planned_settings(facts, facts.plan.timezone)
+    later = [
+        subject for subject, value in (("repository", own.repository), ("DNS server", own.dns)) if not value
+    ]
     compared = f"compared with {listed(sorted(others.settings))}"
+    own = evolve(own, repository=own.repository or others.shared.repository)
     differences = list(others.differences(facts.name, own))
     for difference in differences:
         yield warning(difference.subject, difference.message, compared, difference.advice)
     if takes_repository(facts):
-        message = f"{facts.name} gets the repository no-subscription, like the other nodes."
+        unless = ", unless it has a subscription key" if facts.manual_install is not None else ""
+        message = f"{facts.name} gets the repository no-subscription, like the other nodes{unless}."
         yield warning("repositories", message, f"{compared}; `repositories` in its profile decides otherwise")
     if gap := others.gap(facts.name):
         yield warning(OTHER_NODES, gap)
     elif not differences:
-        later = "" if own.dns else " Its DNS server comes from DHCP, and is compared after the join."
-        yield ok(OTHER_NODES, f"{facts.name} gets the settings that the other nodes share.{later}", compared)
+        rest = f" provd compares its {' and '.join(later)} after the join." if later else ""
+        yield ok(OTHER_NODES, f"{facts.name} gets the settings that the other nodes share.{rest}", compared)
 
 
 def takes_repository(facts: RebuildFacts) -> bool:
     """Whether the host gets no-subscription because all other nodes have it, and nobody has chosen one."""
     new = facts.new_node
     is_chosen = facts.profile.repositories or facts.profile.subscription_key or new.gets_free_repository
-    if is_chosen or new.others is None or not facts.is_first_installation:
+    if is_chosen or new.others is None or not facts.is_first_system:
         return False
     return new.others.shared.repository == Repositories.NO_SUBSCRIPTION
 
 
 def _planned_settings(facts: RebuildFacts, timezone: str) -> NodeSettings:
-    """Return the settings that the host gets. Without an inspection, the DNS server from DHCP is unknown."""
+    """Return the settings that the host gets.
+
+    Unknown are the DNS server from DHCP without an inspection, and the repository of a manual installation.
+    """
     profile = facts.profile
-    is_free = facts.new_node.gets_free_repository or takes_repository(facts)
+    repository = Repositories.ENTERPRISE.value
+    bridges = {"vmbr0"}
+    if facts.manual_install is not None:
+        repository = ""
+        bridges = {stanza.name for stanza in stanzas(facts.manual_install.fresh.network.read(MAIN))}
+    if facts.new_node.gets_free_repository or takes_repository(facts):
+        repository = Repositories.NO_SUBSCRIPTION
+    if profile.network is not None:
+        bridges = {interface.name for interface in profile.network}
     inspection = facts.new_node.inspection
     address = facts.host.options.address or (inspection.lease if inspection is not None else None)
     servers = map(str, profile.dns or ([address.dns] if address is not None else []))
-    bridges = {interface.name for interface in profile.network or () if interface.bridge_ports is not None}
     return NodeSettings(
-        repository=profile.repositories
-        or (Repositories.NO_SUBSCRIPTION if is_free else Repositories.ENTERPRISE),
+        repository=profile.repositories or repository,
         dns=next((server for server in servers if not is_on_the_node(server)), ""),
         timezone=timezone,
-        bridges=frozenset({"vmbr0"} if profile.network is None else bridges),
+        bridges=frozenset(bridges),
     )
 
 

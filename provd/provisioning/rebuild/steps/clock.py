@@ -49,6 +49,22 @@ async def _correct(context: Context) -> str:
     return await clock.set_clock(context.run, reference, may_go_back=difference is not None)
 
 
+async def difference_from_cluster(context: Context) -> list[str]:
+    """Return a sentence if the host's clock differs from another node's. That needs the SSH key.
+
+    A host of a new cluster gets its time before the cluster exists, and a time server can disagree with it.
+    Raises `ClusterFailed` and `ProfileFailed`.
+    """
+    if context.services.admin.key is None:
+        return []
+    if not (ahead := await clock.seconds_ahead(context.run, partial(_node_time, context))):
+        return []
+    return [
+        f"The clock of {context.node} differs from the cluster's by {duration(abs(ahead))}. "
+        "Check each node with `timedatectl`."
+    ]
+
+
 async def _limit_key(context: Context) -> None:
     """Let the host accept the temporary key for just as long as provd expects. Raises `ProfileFailed`."""
     ssh = context.ssh

@@ -9,19 +9,24 @@ from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
 from provd.domain.text.wording import duration, listed
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.steps import free_repository_step
+from provd.host_os.scripts import run_script
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.provisioning.preflight.address_conflicts import known_conflict
 from provd.provisioning.preflight.other_nodes import OtherNodesReader
 from provd.provisioning.rebuild.options import if_announced
+from provd.provisioning.rebuild.steps.clock import difference_from_cluster
 from provd.proxmox.read.node.settings import get_with_pvesh, read_node_settings
 from provd.store.guests import found_guests
 
 COMPARE_SECONDS = 180.0
 
+# Only a system that the owner has installed can have one.
+_SUBSCRIPTION_KEY = "pvesubscription get | grep -o '^key:' || true"
+
 
 async def _take_repository(context: Context) -> str:
-    """Switch the host to the no-subscription repository, unless the owner has chosen one meanwhile.
+    """Switch the host to the no-subscription repository, unless the owner has made another choice.
 
     Raises `Incomplete`, because the node works without it.
     """
@@ -31,6 +36,8 @@ async def _take_repository(context: Context) -> str:
     step = free_repository_step()
     try:
         with trio.fail_after(step.seconds):
+            if await run_script(context.run, _SUBSCRIPTION_KEY):
+                return "it has a subscription key"
             await step.take(context.run)
     except (ProfileFailed, trio.TooSlowError) as exc:
         why = str(exc) or "it took too long"
@@ -55,6 +62,7 @@ async def _differences(context: Context) -> list[str]:
     configs = await reader.guest_configs(name, guests, context.password)
     others = await reader.read(name, nodes, guests, configs, context.password)
     found = [f"{difference.message} {difference.later}" for difference in others.differences(name, own)]
+    found += await difference_from_cluster(context)
     # An offline node has an alert of its own.
     is_complete = others.settings and others.unread.keys() <= {node.name for node in nodes if not node.online}
     return found if is_complete else [*found, others.gap(name)]
@@ -85,7 +93,7 @@ async def _compare(context: Context) -> str:
     try:
         with trio.fail_after(COMPARE_SECONDS):
             sentences = await _differences(context)
-    except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
+    except (ClusterFailed, ProfileFailed, SshFailed, trio.TooSlowError) as exc:
         why = str(exc) or f"no response within {duration(COMPARE_SECONDS)}"
         sentences = [f"provd could not compare {context.node} with the other nodes: {why}."]
     sentences += _shared_with_others(context)

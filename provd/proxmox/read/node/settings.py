@@ -58,6 +58,7 @@ class _Time:
 class _Interface:
     iface: str
     type: str = ""
+    gateway: str = ""
 
 
 async def read_node_settings(get: Get, node: str) -> NodeSettings:
@@ -80,6 +81,7 @@ async def read_node_settings(get: Get, node: str) -> NodeSettings:
         dns=next((server for server in servers if server and not is_on_the_node(server)), ""),
         timezone=time.timezone.replace("Etc/UTC", "UTC"),
         bridges=frozenset(row.iface for row in interfaces if row.type in ("bridge", "OVSBridge")),
+        management=next((row.iface for row in interfaces if row.gateway), ""),
     )
 
 
