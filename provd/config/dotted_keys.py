@@ -11,7 +11,7 @@ from typing import Any
 import attrs
 from attrs import frozen
 
-from provd.config.yaml_types import Kinds, alternatives, field_kinds, item_kinds
+from provd.config.yaml_types import Kinds, WordInBraces, alternatives, field_kinds, item_kinds
 from provd.domain.text.input_parser import InputErrors, KeyPath, is_list
 
 GIVEN_TWICE = "is given twice"
@@ -61,10 +61,11 @@ class Nesting:
             ]
         if not isinstance(first.value, dict):
             return first.value
-        return {
+        merged = {
             key: self._merge(entries, _kinds_of(key, kinds), (*path, key))
             for key, entries in _by_key(mappings, kinds).items()
         }
+        return WordInBraces(merged) if isinstance(first.value, WordInBraces) and not others else merged
 
     def _is_cleared(self, later: _Given, first: _Given) -> bool:
         """Whether an own `null` removes a value from a YAML merge."""

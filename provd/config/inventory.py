@@ -9,7 +9,7 @@ from typing import Annotated, Literal
 from attrs import frozen
 
 from provd.config.fields import WebUrl
-from provd.config.yaml_types import AS_WRITTEN, BOOLEANS, Unquoted
+from provd.config.yaml_types import AS_WRITTEN, BOOLEANS, Unquoted, WordInBraces
 from provd.domain.errors import Invalid, Problem
 from provd.domain.text.input_parser import InputErrors, KeyPath
 
@@ -112,10 +112,11 @@ def _as_json(value: object) -> object:
 
 
 def _template_errors(value: object, path: KeyPath) -> Iterator[Problem]:
-    """Yield each placeholder that is unknown, lacks its quotes, or is not a whole value."""
+    """Yield each placeholder that is unknown, lacks its quotes or a brace, or is not a whole value."""
     match value:
-        case dict() if list(value.values()) == [None] and _similar(name := next(iter(value))):
-            yield path, f'put the placeholder in quotes: "{{{name}}}"'
+        case WordInBraces():
+            text = f"{{{next(iter(value))[:40]}}}"
+            yield path, ". ".join([f'put the placeholder in quotes: "{text}"', *_unknown_placeholders(text)])
         case dict():
             for key, item in value.items():
                 if PLACEHOLDER.search(key):
@@ -128,17 +129,15 @@ def _template_errors(value: object, path: KeyPath) -> Iterator[Problem]:
             yield path, reason
         case str() if (found := PLACEHOLDER.search(value)) and found[0] != value:
             yield path, f'a placeholder must be the whole value: "{found[0]}"'
-
-
-def _similar(name: str) -> list[str]:
-    return difflib.get_close_matches(name[:64].lower(), PLACEHOLDERS, n=1, cutoff=0.75)
+        case str() if value.count("{") != value.count("}"):
+            yield path, 'has a brace without its partner. Write a placeholder like "{hostname}"'
 
 
 def _unknown_placeholders(text: str) -> Iterator[str]:
     """Yield the reason for each name in braces that is no placeholder."""
     for name in PLACEHOLDER.findall(text):
         if name not in PLACEHOLDERS:
-            similar = _similar(name)
+            similar = difflib.get_close_matches(name[:64].lower(), PLACEHOLDERS, n=1, cutoff=0.75)
             hint = f"did you mean {{{similar[0]}}}?" if similar else f"known: {', '.join(PLACEHOLDERS)}"
             yield f"{{{name[:40]}}} is not a placeholder; {hint}"
 

@@ -9,7 +9,7 @@ from attrs import fields, frozen
 
 from provd.config import yaml_syntax
 from provd.config.dotted_keys import GIVEN_TWICE, Nesting
-from provd.config.yaml_types import Unquoted, typed
+from provd.config.yaml_types import Unquoted, WordInBraces, typed
 from provd.domain.errors import ConfigError
 from provd.domain.text import input_parser
 from provd.domain.text.input_parser import InputErrors, KeyPath, show_path
@@ -23,7 +23,9 @@ LARGEST_FILE = 256 * 1024
 EXTENSION = "x-"
 """Keys at the top level that begin with it are only a place for anchors, as in Docker Compose."""
 ADVICE = {
-    "mapping values are not allowed": "check the indentation, and put a space after each key's colon",
+    "mapping values are not allowed": (
+        "check the indentation, put a space after each key's colon, and put text with a colon in quotes"
+    ),
     "cannot start any token": "remove it, or put the text in quotes",
 }
 """Advice to add to a syntax error, by words in PyYAML's message."""
@@ -142,7 +144,9 @@ class Document:
         if len(path) > yaml_syntax.DEEPEST_NESTING:  # Aliases can add levels.
             raise self.broken(self.line(path), "is nested too deep")
         if isinstance(node, yaml.MappingNode):
-            return self.mapping(node, path)
+            values = self.mapping(node, path)
+            is_word = node.flow_style and list(values.values()) == [None] and node.value[0][1].value == ""
+            return WordInBraces(values) if is_word else values
         if isinstance(node, yaml.SequenceNode):
             items = list(enumerate(node.value))
             self.lines.update({(*path, number): item.start_mark.line + 1 for number, item in items})

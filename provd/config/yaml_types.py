@@ -27,6 +27,10 @@ class Unquoted(str):
     """Text that has no quotes in the file."""
 
 
+class WordInBraces(dict[str, object]):
+    """A word in braces without quotes, like `{name}`. YAML reads it as a key without a value."""
+
+
 def typed(value: object, kind: Any) -> object:
     """Convert YAML text values to the numbers and booleans that the type `kind` expects, as JSON has them.
 

@@ -208,13 +208,16 @@ class InventoryFailed(OutsideFailed):
 class RegistrationFailed(InventoryFailed):
     """A request to the inventory has failed. If `permanent` is true, repeating it does not help.
 
-    `may_have_acted` is false only if the service has provably changed nothing.
+    `may_have_acted` is false only if the service has provably changed nothing. `status` is that of its reply.
     """
 
-    def __init__(self, message: str, *, permanent: bool, may_have_acted: bool = False) -> None:
+    def __init__(
+        self, message: str, *, permanent: bool, may_have_acted: bool = False, status: int | None = None
+    ) -> None:
         super().__init__(message)
         self.permanent = permanent
         self.may_have_acted = may_have_acted
+        self.status = status
 
 
 class NotificationFailed(OutsideFailed):

@@ -3,15 +3,16 @@
 import re
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
+from http import HTTPStatus
 
 from attrs import frozen
 
-from provd.config.inventory import BEARER, Find, placeholders_in
+from provd.config.inventory import BEARER, Find
 from provd.config.provisioning import Config, read_credential
 from provd.domain.errors import BadDocument, ConfigError, RegistrationFailed
 from provd.domain.text.secrets import Secret, without
 from provd.domain.text.untrusted_json import parse_json
-from provd.inventory.replies import EntryId, entries_in, id_in, matches
+from provd.inventory.replies import EntryId, entries_in, id_in, matches, may_be_cut_off
 from provd.inventory.requests import FilledRequest, Values, fill, fill_json, require
 from provd.proxmox.credentials.files import credentials_dir
 from provd.system.http.http_client import (
@@ -41,6 +42,10 @@ class Found:
     """Those of the entries that match."""
     others: int = 0
     """The number of entries in the reply that do not."""
+    may_be_cut_off: bool = False
+    """The reply looks like a full page, so a match could be on the next one."""
+    blank_reply: str = ""
+    """The reply, if it has no list at all, such as `404`. A wrong path can get the same."""
 
 
 @frozen
@@ -77,14 +82,16 @@ class InventoryClient:
         """Search for the entries whose fields have these values. An unclear reply is an error."""
         require([find.match, find.body], values)
         response = await self.send(fill(find, values))
-        names_one_entry = bool(placeholders_in(find.path.partition("?")[0]))
-        if response.status_code in GONE and names_one_entry:
-            return Found(())
+        if response.status_code in GONE or response.status_code == HTTPStatus.NO_CONTENT:
+            return Found((), blank_reply=str(response.status_code))
         if not response.is_success:
             raise self.error(response)
         wanted = {name: fill_json(value, values) for name, value in find.match.items()}
         try:
-            entries = entries_in(find, parse_json(response.content), response.headers)
+            document = parse_json(response.content)
+            if document == {}:
+                return Found((), blank_reply="{}")
+            entries = entries_in(find, document, response.headers)
             ids = [id_in(entry, find.id) for entry in entries if matches(entry, wanted)]
             if None in ids:
                 raise BadDocument(f"the entry has no ID in {find.id}. Correct infrastructure.find.id")
@@ -92,7 +99,11 @@ class InventoryClient:
             raise RegistrationFailed(
                 f"provd cannot use the reply to {self._shown(response)}: {exc}", permanent=True
             ) from exc
-        return Found([entry_id for entry_id in ids if entry_id is not None], len(entries) - len(ids))
+        return Found(
+            [entry_id for entry_id in ids if entry_id is not None],
+            others=len(entries) - len(ids),
+            may_be_cut_off=may_be_cut_off(document, response.headers, len(entries)),
+        )
 
     def error(self, response: Response) -> RegistrationFailed:
         """Build the error for an unsuccessful response. Client errors are permanent, except `RETRIED`."""
@@ -101,6 +112,7 @@ class InventoryClient:
             f"The request, {'with' if self.token else 'without'} a token, was: {self._shown(response)}",
             permanent=response.is_client_error and response.status_code not in RETRIED,
             may_have_acted=not response.is_client_error and response.status_code not in MOVED,
+            status=response.status_code,
         )
 
     def summary(self, response: Response) -> str:

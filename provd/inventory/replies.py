@@ -1,7 +1,7 @@
 """Reads entries and IDs from the JSON of an inventory service. A reply that leaves doubt is an error."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from provd.config.inventory import Find
 from provd.domain.errors import BadDocument
@@ -11,10 +11,15 @@ LONGEST_ID = 200
 
 # The usual names of paging fields, in lower case and with only their letters.
 _NEXT_PAGE = re.compile(
-    r"next(page|cursor|url|link|token|pagetoken|pageurl)?|odatanextlink|has(more|next\w*)"
+    r"(x|odata|hydra)?next(page)?(cursor|url|link|token|offset)?|(has)?more|hasnext\w*|(is)?truncated"
 )
-_TOTAL = re.compile(r"count|x?total(count|items|elements|results|records)?")
-_PAGES = re.compile(r"x?totalpages|pagecount|lastpage")
+_LAST_PAGE = re.compile(r"(is)?last(page)?")
+_TOTAL = re.compile(
+    r"(x|xwp|xpagination|hydra)?total(count|items|elements|entries|results|records|rows|docs|size)?"
+    r"|odatacount|numfound"
+)
+_COUNT = re.compile(r"(item|row|record)?count")
+_PAGES = re.compile(r"(x|xwp|xpagination)?(total|num)?pages|(xpagination)?pagecount|lastpage")
 _MISSING = object()
 
 
@@ -38,9 +43,7 @@ def entries_in(find: Find, document: object, headers: Mapping[str, str]) -> Sequ
     for name in find.match:
         if entries and all(_field(entry, name) is _MISSING for entry in entries):
             raise BadDocument(f"no entry has the field {name}. Correct infrastructure.find.list or match")
-    has_link = re.search(r'rel="?next\b', headers.get("link", "")) is not None
-    counts = {name: int(value) for name, value in headers.items() if re.fullmatch("[0-9]{1,18}", value)}
-    if has_link or (is_list and _has_more(document, len(entries))) or _has_more(counts, len(entries)):
+    if True in _signs_of_more(document if is_list else None, headers, len(entries)):
         raise BadDocument(
             "it has more pages, on which an entry could match. The service may ignore the filter. "
             "Correct infrastructure.find.path"
@@ -48,15 +51,52 @@ def entries_in(find: Find, document: object, headers: Mapping[str, str]) -> Sequ
     return entries
 
 
-def _has_more(document: object, received: int) -> bool:
-    """Whether the fields around a list say that it is only one of several pages."""
+def may_be_cut_off(document: object, headers: Mapping[str, str], received: int) -> bool:
+    """Whether a reply has as many entries as a usual page, and does not say that it is complete."""
+    is_page_size = received >= 10 and received % 5 == 0
+    return is_page_size and False not in _signs_of_more(document, headers, received)
+
+
+def _signs_of_more(document: object, headers: Mapping[str, str], received: int) -> Iterator[bool]:
+    """Yield True for each paging field or header that announces more entries, and False if it denies that."""
+    if re.search(r'rel="?next\b', headers.get("link", "")):
+        yield True
+    if total := re.search(r"/([0-9]{1,18})$", headers.get("content-range", "")):
+        yield int(total[1]) > received
+    for name, value in (*_paging_fields(document), *_paging_fields(dict(headers))):
+        if _NEXT_PAGE.fullmatch(name):
+            yield bool(value)
+        elif isinstance(value, bool):
+            if _LAST_PAGE.fullmatch(name):
+                yield not value
+        elif isinstance(value, int):
+            if _PAGES.fullmatch(name):
+                yield value > 1
+            # A count can be that of this page, so it does not prove that the reply is complete.
+            elif _TOTAL.fullmatch(name) or (_COUNT.fullmatch(name) and value > received):
+                yield value > received
+
+
+def _paging_fields(document: object) -> Iterator[tuple[str, object]]:
+    """Yield the fields around a list by the letters of their names. `"31"` and `"true"` get their type."""
     for key, value in document.items() if isinstance(document, dict) else ():
         name = re.sub("[^a-z]", "", key.lower())
-        number = value if isinstance(value, int) else 0
-        is_counted = (_TOTAL.fullmatch(name) and number > received) or (_PAGES.fullmatch(name) and number > 1)
-        if is_counted or (_NEXT_PAGE.fullmatch(name) and value) or _has_more(value, received):
-            return True
-    return False
+        if isinstance(value, str) and re.fullmatch("[0-9]{1,18}", value):
+            yield name, int(value)
+        elif value in ("true", "false"):
+            yield name, value == "true"
+        else:
+            yield name, value
+            yield from _paging_fields(value)
+
+
+def texts_in(document: object) -> set[str]:
+    """Return all values of a JSON document as text in lower case."""
+    if isinstance(document, dict):
+        return texts_in(list(document.values()))
+    if isinstance(document, list):
+        return {text for item in document for text in texts_in(item)}
+    return {str(document).lower()}
 
 
 def matches(entry: object, wanted: Mapping[str, object]) -> bool:

@@ -99,6 +99,10 @@ class RestService:
     requests: list = field(factory=list)
     """The method and the target of each."""
     ignores_filters: bool = False
+    no_match: tuple = (200, [])
+    """The reply to a search without a result."""
+    id_field: str = "id"
+    """The field by which a path names a server."""
     instead: dict = field(factory=dict)
     """By method, a status and a body for its next request, which has no effect."""
     afterwards: dict = field(factory=dict)
@@ -131,8 +135,9 @@ class RestService:
             return 201, self.add(**json.loads(body))
         if path == "/api/servers":
             wanted = {} if self.ignores_filters else dict(parse_qsl(query))
-            return 200, [server for server in self.servers.values() if wanted.items() <= server.items()]
-        by_path = {f"/api/servers/{number}": server for number, server in self.servers.items()}
+            found = [server for server in self.servers.values() if wanted.items() <= server.items()]
+            return (200, found) if found else self.no_match
+        by_path = {f"/api/servers/{server[self.id_field]}": server for server in self.servers.values()}
         if (server := by_path.get(unquote(path))) is None:
             return 404, {"error": "not found"}
         if method == "DELETE":

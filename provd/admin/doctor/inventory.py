@@ -36,6 +36,12 @@ async def check_inventory(config: Config, environ: Mapping[str, str]) -> Iterabl
         advice = "Check the service, its token and the section infrastructure. See `provd manual inventory`."
         return [blocked(CHECK, f"The request find failed: {exc}.", advice=advice)]
     request = preview(section, values)["find"]
+    if found.blank_reply:
+        message = f"The service answers find with {found.blank_reply}, which means no match or a wrong path."
+        advice = (
+            "Try the request with the values of an existing entry: `provd host inventory HOST --dry-run`."
+        )
+        return [warning(CHECK, message, request, advice)]
     if found.others:
         message = (
             f"The service seems to ignore the filter of find. Entries that do not match: {found.others}."

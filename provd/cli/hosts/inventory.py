@@ -33,5 +33,10 @@ def inventory(
     elif dry_run:
         click.echo("\n".join(f"{key}: {request}" for key, request in result["requests"].items()))
         click.echo("This was a dry run: nothing was sent.", err=True)
-    else:
+    elif result["registered"]:
         click.echo(f"{found['hostname']} is in the inventory", err=True)
+    else:
+        message = (
+            f"Saved the ID {entry_id}. provd uses it when it has installed or rebuilt {found['hostname']}."
+        )
+        click.echo(message, err=True)

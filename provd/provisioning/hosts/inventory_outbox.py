@@ -17,13 +17,15 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
 from provd.inventory.client import InventoryClient, open_inventory
+from provd.inventory.replies import EntryId, id_in
 from provd.inventory.requests import Values, hardware_id_of, preview, values_of
 from provd.provisioning.hosts.inventory import Registration, register, unregister
 from provd.provisioning.hosts.inventory_entry import HostEntry, identified, service_of
-from provd.store import hosts, inventory_entries, inventory_outbox
+from provd.store import hosts, inventory_entries, inventory_outbox, operations
 from provd.store.baremetal import identities
 from provd.store.database import Db, now
 from provd.store.host_changes import AppState, Change
+from provd.store.inventory_entries import Entry, Origin
 from provd.store.inventory_outbox import PendingRegistration
 from provd.store.retry import retry_delay
 
@@ -79,9 +81,11 @@ class InventoryChoice:
     """Forget its entry, and create one unless `find` has a match."""
 
     def validation_errors(self) -> Iterator[Problem]:
-        """Yield the key and reason if both are given."""
+        """Yield the key and reason if both are given, or the ID is not valid."""
         if self.id is not None and self.create:
             yield ("id",), "contradicts create: send only one of them"
+        if self.id is not None and id_in({"id": self.id}, "id") is None:
+            yield ("id",), "must be the ID of an entry: text or a whole number"
 
 
 @frozen(eq=False)
@@ -106,7 +110,7 @@ class InventoryOutbox:
         while True:
             async with self._lock:
                 changed = self._app_state.change_signal.next()
-                waiting = store.read(inventory_outbox.everything)
+                waiting = store.read(self._deliverable)
                 if waiting and waiting[0].next_try_at <= now():
                     await self._deliver(waiting[0])
                     continue
@@ -114,8 +118,25 @@ class InventoryOutbox:
             with trio.move_on_after(pause):
                 await changed.wait()
 
-    def preview(self, host_id: HostId) -> Mapping[str, str]:
-        """Return the requests about a host, by their key. Raises `Conflict` if it is not registered there."""
+    def _deliverable(self, db: Db) -> list[PendingRegistration]:
+        """Return the pending registrations that need not wait for their host, by their next attempt."""
+        return [
+            pending
+            for pending in inventory_outbox.everything(db)
+            if not self._must_wait(db, hosts.get(db, pending.host_id))
+        ]
+
+    def _must_wait(self, db: Db, host: Host) -> bool:
+        """Whether described requests could get values that are not final, as during a replacement."""
+        if self._config.infrastructure.create is None:
+            return False
+        return host.state is not State.READY or operations.active_on(db, host.id) is not None
+
+    def preview(self, host_id: HostId, choice: InventoryChoice) -> Mapping[str, str]:
+        """Return the requests about a host after this choice, by their key.
+
+        Raises `Conflict` if it is not registered there, and `Invalid` for an ID that provd must not use.
+        """
         section = self._config.infrastructure
         host = self._app_state.host(host_id)
         if not section.base_url:
@@ -125,39 +146,47 @@ class InventoryOutbox:
         values = dict(self._values(host))
         if host.hardware_id is None:
             del values["hardware_id"], values["ip"]
-        entry = self._app_state.store.read(lambda db: inventory_entries.get(db, host_id))
+        store = self._app_state.store
+        entry = None if choice.create else store.read(lambda db: inventory_entries.get(db, host_id))
+        if (chosen := choice.id) is not None:
+            entry = store.read(lambda db: self._chosen_entry(db, host, chosen))
         if section.create and entry and entry.id is not None and entry.service == service_of(section):
             values["id"] = entry.id
         return preview(section, values)
 
-    async def send_now(self, host_id: HostId, choice: InventoryChoice, by: str) -> None:
+    async def send_now(self, host_id: HostId, choice: InventoryChoice, by: str) -> bool:
         """Queue the registration of a host, and make the first attempt.
 
-        For a host that provd has not installed, it only saves the chosen ID. Raises `Conflict` and `Invalid`
-        before it changes anything, and `InventoryFailed` for the attempt.
+        For a host that provd has not installed, it only saves the chosen ID, and returns False. Raises
+        `Conflict` and `Invalid` before it changes anything, and `InventoryFailed` for the attempt.
         """
+        section = self._config.infrastructure
 
         def write(change: Change) -> PendingRegistration | None:
             host = hosts.get(change.db, host_id)
             is_installed = host.state is State.READY and host.hardware_id is not None
             if not is_installed and choice.id is None:
                 raise Conflict(f"provd registers {host.hostname} when it has installed or rebuilt it")
+            if is_installed and self._must_wait(change.db, host):
+                raise Conflict(str(operations.busy(change.db, host)))
             if choice.id is not None:
-                self._assign(change.db, host, choice.id)
-            elif choice.create:
-                inventory_entries.put(change.db, host_id, None)
+                inventory_entries.put(change.db, host_id, self._chosen_entry(change.db, host, choice.id))
+            elif choice.create and section.create is not None:
+                absent = Entry(service=service_of(section), origin=Origin.ABSENT, values={})
+                inventory_entries.put(change.db, host_id, absent)
             if choice != InventoryChoice():
                 message = f"inventory entry set by {by}: {choice.id or 'a new one'}"
                 change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
             if not is_installed:
                 return None
-            put(change, self._config.infrastructure, host, None)
+            put(change, section, host, None)
             return inventory_outbox.of_host(change.db, host_id)
 
         async with self._lock:
             pending = await self._app_state.change(write)
             if pending is not None and (error := await self._deliver(pending)):
                 raise InventoryFailed(error)
+        return pending is not None
 
     async def remove(self, host: Host) -> str:
         """Delete the host's entry from the inventory, if one is configured, and return a message for the log.
@@ -171,22 +200,21 @@ class InventoryOutbox:
             await self._app_state.store.write(lambda db: inventory_outbox.delivered(db, host.id))
             async with self._attempt() as client:
                 if self._config.infrastructure.create is not None:
-                    return await self._entry(client, host).remove()
+                    return await self._entry(client, host, self._values(host)).remove()
                 hardware_id = hardware_id_of(host)
                 await unregister(client.http, client.base_url, client.token, hardware_id, client.token_header)
         return f"removed {host.hostname} from the inventory"
 
-    def _assign(self, db: Db, host: Host, text: str) -> None:
-        """Save the ID that the owner has looked up. Raises `Invalid` if provd must not use it."""
+    def _chosen_entry(self, db: Db, host: Host, text: str) -> Entry:
+        """Return the entry whose ID the owner has looked up. Raises `Invalid` if provd must not use it."""
         section = self._config.infrastructure
         if section.create is None or section.find is not None:
             raise Invalid("is only for requests with infrastructure.create and without find", "id")
-        entry_id = int(text) if re.fullmatch("0|[1-9][0-9]{0,17}", text) else text
+        entry_id: EntryId = int(text) if re.fullmatch("0|[1-9][0-9]{0,17}", text) else text
         service = service_of(section)
         for other in inventory_entries.other_hosts(db, host.id, service, entry_id).values():
             raise Invalid(f"the entry {text} belongs to the host {other}", "id")
-        entry = identified(inventory_entries.get(db, host.id), service, entry_id, self._values(host))
-        inventory_entries.put(db, host.id, entry)
+        return identified(inventory_entries.get(db, host.id), service, entry_id, self._values(host))
 
     @asynccontextmanager
     async def _attempt(self) -> AsyncIterator[InventoryClient]:
@@ -204,8 +232,8 @@ class InventoryOutbox:
         identity = self._app_state.store.read(lambda db: identities.get(db, host.id))
         return values_of(self._config.infrastructure, host, identity.known)
 
-    def _entry(self, client: InventoryClient, host: Host) -> HostEntry:
-        return HostEntry(self._config.infrastructure, client, self._app_state.store, host, self._values(host))
+    def _entry(self, client: InventoryClient, host: Host, values: Values) -> HostEntry:
+        return HostEntry(self._config.infrastructure, client, self._app_state.store, host, values)
 
     async def _deliver(self, pending: PendingRegistration) -> str:
         """Send one queued registration, and record the result. Return the error, or an empty text."""
@@ -221,6 +249,7 @@ class InventoryOutbox:
         """Send a registration. Described requests get the values that the host has now."""
         section = self._config.infrastructure
         host = self._app_state.host(pending.host_id)
+        values = self._values(host)
         async with self._attempt() as client:
             if section.create is None:
                 registration = Registration(
@@ -232,7 +261,7 @@ class InventoryOutbox:
                 )
                 await register(client.http, client.base_url, client.token, registration, client.token_header)
             elif section.accepts(host.server_type):
-                await self._entry(client, host).register()
+                await self._entry(client, host, values).register()
             else:
                 raise InventoryFailed(f"{_unmapped(host)}. Add it, and restart provd")
 

@@ -5,7 +5,7 @@ from typing import Any
 
 from provd.domain.health import Reading
 from provd.domain.operations import Operation
-from provd.store import activity, operations
+from provd.store import activity, inventory_entries, operations
 from provd.store.admin import auth
 from provd.store.database import Db, now
 from provd.store.monitoring import node_readings
@@ -49,10 +49,11 @@ def keep(db: Db, kept: Kept) -> None:
 def pause_everything(db: Db, reason: str) -> list[Operation]:
     """Pause the rollout and all operations, cancel one-time PXE boots, and reset the node readings.
 
-    Return the active operations.
+    Pending inventory registrations count as possibly sent. Return the active operations.
     """
     rollouts.pause(db, reason)
     db.execute("DELETE FROM boot_once")
+    inventory_entries.doubt_pending(db)
     # The backup has a dead node as online. The names stay, so that provd misses a node that has left since.
     node_readings.replace_all(db, dict.fromkeys(node_readings.everyone(db), Reading(expected=True)))
     for operation in operations.pause_active(db, reason):

@@ -3,5 +3,7 @@ CREATE TABLE inventory_entries (
     service           TEXT NOT NULL,
     origin            TEXT NOT NULL,
     entry_id          TEXT NOT NULL,                -- JSON: a number, a text or null
-    host_values       TEXT NOT NULL                 -- JSON
+    host_values       TEXT NOT NULL,                -- JSON
+    since             TEXT,
+    may_repeat        INTEGER NOT NULL
 ) STRICT;

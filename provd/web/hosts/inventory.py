@@ -14,6 +14,8 @@ from provd.web.http.endpoints import endpoint
 class InventoryRequestsView(TypedDict):
     requests: Mapping[str, str]
     """Method, URL and body of `find`, `create`, `update` and `remove`, as far as they are set."""
+    registered: bool
+    """False after a dry run, and if provd has only saved the ID of a host that it has not installed yet."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -33,9 +35,8 @@ def blueprint(parts: Parts) -> Blueprint:
         If the service does not accept it, the status is 502, and provd keeps trying.
         """
         outbox = parts.provisioning.inventory
-        requests = outbox.preview(host_id)
-        if not dry_run:
-            await outbox.send_now(host_id, body, g.actor)
-        return {"requests": requests}
+        requests = outbox.preview(host_id, body)
+        registered = not dry_run and await outbox.send_now(host_id, body, g.actor)
+        return {"requests": requests, "registered": registered}
 
     return routes

@@ -132,7 +132,7 @@ async def test_a_lost_reply_leaves_one_device_which_is_provds(provd_for, new_dev
         before = http_client.OPEN_TRANSPORT.set(
             lambda *tls: LosesRepliesToPost(http_client.open_transport(*tls))
         )
-        assert "the reply was lost" in await send(parts, host)
+        assert await send(parts, host) == ""
         http_client.OPEN_TRANSPORT.reset(before)
         assert await send(parts, host) == ""
         assert len(new_devices()) == 1

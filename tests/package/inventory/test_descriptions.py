@@ -15,7 +15,7 @@ from provd.config.inventory import Create, Find, InfrastructureSection, Remove
 from provd.config.provisioning import describe, load_config
 from provd.config.yaml_file import Document
 from provd.domain.errors import BadDocument, ConfigError, RegistrationFailed
-from provd.inventory.replies import entries_in, id_in, matches
+from provd.inventory.replies import entries_in, id_in, matches, may_be_cut_off
 from provd.inventory.requests import fill, type_id_of
 from support.described_inventory import NETBOX, REST
 
@@ -40,6 +40,10 @@ def parse(text):
         ),
         ("create:\n path: /s\n body:\n  a: {hostname}", "4: create.body.a: put the placeholder in quotes"),
         ("create:\n path: /s\n body:\n  a: {hostnme}", "4: create.body.a: put the placeholder in quotes"),
+        ("create: {path: /s, body: {a: {name}}}", "1: create.body.a: put the placeholder in quotes"),
+        ("create: {path: /s, body: {a: [{uuid}]}}", "1: create.body.a[0]: put the placeholder in quotes"),
+        ('create: {path: /s, body: {a: "{hostname"}}', "1: create.body.a: has a brace without its partner"),
+        ('create: {path: /s, body: {a: "ip}"}}', "1: create.body.a: has a brace without its partner"),
         ('create: {path: /s, body: {a: "{ip}/24"}}', "1: create.body.a: a placeholder must be the whole"),
         ('create: {path: /s, body: {a: "{{ip}}"}}', "1: create.body.a: a placeholder must be the whole"),
         ('create: {path: /s, body: {a: "{{ ip }}"}}', "1: create.body.a: { ip } is not a placeholder"),
@@ -89,6 +93,16 @@ def test_values_keep_their_type():
     assert sent == b'[1, "1", 1.5, "007", true, "true", "no", null, {"t": 3}]'
 
 
+def test_an_explicit_null_is_no_placeholder():
+    section = parse("create: {path: /s, body: {a: {ip: null}}}")
+    assert fill(section.create, {}).body == b'{"a": {"ip": null}}'
+
+
+def test_a_header_without_quotes_gets_advice_about_quotes():
+    with pytest.raises(ConfigError, match="put text with a colon in quotes"):
+        parse("token_header: X-Api-Key: {token}")
+
+
 def test_provds_own_protocol_has_the_type_as_text():
     assert type_id_of(parse("server_type_map: {a: 3}"), "a") == "3"
 
@@ -127,6 +141,13 @@ def test_a_patch_leaves_out_an_empty_value(method, sent):
         ({"meta": {"totalPages": 2}}, {}),
         ({"links": {"next": {"href": "/2"}}}, {}),
         ({"has_more": True}, {}),
+        ({"pageInfo": {"totalRows": 31}}, {}),
+        ({"pageInfo": {"isLastPage": False}}, {}),
+        ({"pages": 2}, {}),
+        ({"total": "31"}, {}),
+        ({"@odata.count": 31}, {}),
+        ({}, {"content-range": "0-0/31"}),
+        ({}, {"x-next-page": "2"}),
         ({}, {"link": '</s?page=2>; rel="next"'}),
         ({}, {"x-total-count": "2"}),
     ],
@@ -134,6 +155,24 @@ def test_a_patch_leaves_out_an_empty_value(method, sent):
 def test_one_of_several_pages_is_no_result(fields, headers):
     with pytest.raises(BadDocument, match="more pages"):
         entries_in(FIND, {"results": [{"name": "nas"}], **fields}, headers)
+
+
+@pytest.mark.parametrize(
+    ("received", "fields", "headers", "is_doubtful"),
+    [
+        (25, {}, {}, True),
+        (10, {"count": 10}, {}, True),
+        (25, {}, {"content-range": "0-24/*"}, True),
+        (5, {}, {}, False),
+        (26, {}, {}, False),
+        (25, {"count": 25, "next": None}, {}, False),
+        (25, {"total": "25"}, {}, False),
+        (25, {"pageInfo": {"isLastPage": True}}, {}, False),
+        (25, {}, {"content-range": "0-24/25"}, False),
+    ],
+)
+def test_a_full_page_may_be_cut_off_unless_it_says_otherwise(received, fields, headers, is_doubtful):
+    assert may_be_cut_off(fields, headers, received) is is_doubtful
 
 
 def test_a_complete_reply_is_a_result():

@@ -11,8 +11,8 @@ from support.daemon.world import open_world
 from support.described_inventory import REST, TOKEN, RestService, add_inventory, section_of
 
 
-async def test_one_entry_after_a_crash_during_create_and_a_rebuild_and_none_after_a_removal(tmp_path):
-    """Without `find`, so the owner follows provd's advice."""
+async def test_one_entry_after_a_crash_during_create_and_a_rebuild(tmp_path):
+    """Without `find`, so the owner follows provd's advice. An entry that the owner has named stays."""
     service = RestService(afterwards={"POST": trio.Event()})
     other = dict(service.add(name="nas"))
     section = section_of(REST, service.base_url, "nuc", find=None)
@@ -25,6 +25,9 @@ async def test_one_entry_after_a_crash_during_create_and_a_rebuild_and_none_afte
 
         world.configure(lambda document: add_inventory(document, world.lab.directory, section))
         await world.start()
+        await run("host register 52:54:00:00:07:07 --name nuc7 --type nuc")
+        saved = "Saved the ID 999. provd uses it when it has installed or rebuilt nuc7."
+        assert await run("host inventory nuc7 --id 999") == (0, saved)
         machine = world.machine()
         host, operation = await world.whole_rebuild(machine)
         await service.has_acted.wait()
@@ -45,6 +48,7 @@ async def test_one_entry_after_a_crash_during_create_and_a_rebuild_and_none_afte
 
         removal = await world.call("DELETE", f"/api/hosts/{host['id']}?cluster=remove", expect=202)
         assert (await world.until_over(removal))["outcome"] == "done", await world.messages(removal)
+        assert "it stays" in str(await world.messages(removal))
         assert TOKEN not in world.log.read_text()
-    assert service.servers == {1: other}
-    assert service.requests == ["POST /api/servers", *["PUT /api/servers/2"] * 2, "DELETE /api/servers/2"]
+    assert service.servers[1] == other
+    assert service.requests == ["POST /api/servers", *["PUT /api/servers/2"] * 2]

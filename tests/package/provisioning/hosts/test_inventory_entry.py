@@ -1,5 +1,7 @@
 """With described requests, a host gets one entry in the inventory, and no other entry changes."""
 
+from functools import partial
+
 import pytest
 import trio
 
@@ -99,7 +101,7 @@ async def test_several_matches_change_nothing(provd, service):
     assert service.changes == ["POST /api/servers"]
 
 
-@pytest.mark.parametrize("reply", [(500, []), (404, []), (200, "<html>"), (200, [{"mac": PVE1["mac"]}])])
+@pytest.mark.parametrize("reply", [(500, []), (403, []), (200, "<html>"), (200, [{"mac": PVE1["mac"]}])])
 async def test_a_failed_search_creates_nothing(provd, service, reply):
     service.instead["GET"] = reply
     async with provd() as parts:
@@ -108,6 +110,7 @@ async def test_a_failed_search_creates_nothing(provd, service, reply):
 
 
 async def test_404_is_no_match_if_the_path_names_one_entry(provd, service):
+    service.id_field = "name"
     async with provd(find=BY_NAME | {"path": "/servers/{hostname}"}) as parts:
         assert await send(parts, await installed(parts)) == ""
     assert service.servers == {1: PVE1}
@@ -145,15 +148,6 @@ async def test_an_entry_that_is_found_after_a_refused_create_is_not_provds(provd
     assert service.servers == {1: PVE1}
 
 
-async def test_with_find_a_create_without_effect_is_repeated(provd, service):
-    service.instead["POST"] = (503, {})
-    async with provd() as parts:
-        host = await installed(parts)
-        assert "answered 503" in await send(parts, host)
-        assert await send(parts, host) == ""
-    assert service.servers == {1: PVE1}
-
-
 @pytest.mark.parametrize("reply", UNCERTAIN.values(), ids=UNCERTAIN)
 async def test_without_find_the_owner_names_the_entry_of_an_uncertain_create(provd, service, reply):
     service.afterwards["POST"] = reply
@@ -164,8 +158,8 @@ async def test_without_find_the_owner_names_the_entry_of_an_uncertain_create(pro
         with pytest.raises(InventoryFailed, match="does not know its ID"):
             await remove(parts, host)
         assert await send(parts, host, id="1") == ""
-        await remove(parts, host)
-    assert service.changes == ["POST /api/servers", "PUT /api/servers/1", "DELETE /api/servers/1"]
+        assert "it stays" in await remove(parts, host)
+    assert service.changes == ["POST /api/servers", "PUT /api/servers/1"]
 
 
 async def test_without_find_the_owner_allows_another_create(provd, service):
@@ -219,7 +213,7 @@ async def test_a_reused_id_is_left_alone(provd, service):
         host = await installed(parts)
         await send(parts, host)
         service.servers[1] = {"id": 1, "name": "nas", "mac": "52:54:00:00:00:99"}
-        assert "its entry 1 does not match" in await send(parts, host)
+        assert "find does not return its entry 1" in await send(parts, host)
         assert "removed nothing" in await remove(parts, host)
     assert service.changes == ["POST /api/servers"]
 
@@ -345,6 +339,27 @@ async def test_a_dry_run_shows_the_requests_and_sends_none(provd, service):
         "remove": f"DELETE {service.base_url}/servers/{{id}}",
     }
     assert service.requests == []
+
+
+async def test_a_dry_run_shows_the_chosen_id_and_saves_none(provd, service):
+    async with provd(find=None) as parts:
+        host = await installed(parts)
+        await send(parts, host)
+        browser = create_app(parts).test_client()
+        for choice, shown in (({"id": "5"}, "5"), ({"create": True}, "{id}"), ({}, "1")):
+            response = await browser.post(f"/api/hosts/{host.id}/inventory?dry_run=true", json=choice)
+            assert (await response.get_json())["requests"]["remove"].endswith(f"/servers/{shown}")
+
+
+async def test_the_api_says_whether_it_has_only_saved_the_id(provd, service):
+    service.add(name="pve1")
+    async with provd(find=None) as parts:
+        host = await register(parts, "pve1")
+        post = partial(create_app(parts).test_client().post, f"/api/hosts/{host.id}/inventory")
+        assert (await post(json={"id": "x" * 201})).status_code == 422
+        assert (await (await post(json={"id": "1"})).get_json())["registered"] is False
+        await finish_installation(parts, host)
+        assert (await (await post(json={})).get_json())["registered"] is True
 
 
 async def test_the_doctor_only_searches(provd, service):
