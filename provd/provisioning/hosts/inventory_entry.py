@@ -52,7 +52,7 @@ def identified(known: Entry | None, service: str, entry_id: EntryId, values: Val
 
 def _collection(path: str) -> str:
     """Return a path without its query, and without a placeholder as its last segment."""
-    return re.sub(r"(/\{\w+\})?/?$", "", path.partition("?")[0], count=1)
+    return re.sub(r"(?<=/)\{\w+\}/$|/\{\w+\}$", "", path.partition("?")[0])
 
 
 def _json_of(response: Response) -> object:
@@ -295,8 +295,12 @@ class HostEntry:
     def _may_overwrite(self, create: Create) -> bool:
         """Whether `create` could reach an existing entry: a PUT or PATCH whose target was not searched."""
         find = self.section.find
-        is_searched = find is not None and placeholders_in(find.match) <= placeholders_in(create.path)
-        return create.method != "POST" and not is_searched
+        if create.method == "POST":
+            return False
+        # An entry that differs in a constant of `match` is not found, but the path still reaches it.
+        if find is None or not all(map(placeholders_in, find.match.values())):
+            return True
+        return not placeholders_in(find.match) <= placeholders_in(create.path)
 
     def _created(self, create: Create, sent: Entry, response: Response) -> Entry:
         """Return the entry after a successful reply. Any but 201 can also mean an update or an error."""

@@ -231,7 +231,9 @@ async def test_a_long_outage_that_begins_during_create_ends_with_one_entry(tmp_p
             assert await remove(parts, host) == "removed pve1 from the inventory"
 
 
-@pytest.mark.parametrize("path", ["/server/by-name/{hostname}", "/server?name={hostname}"])
+@pytest.mark.parametrize(
+    "path", ["/server/by-name/{hostname}", "/server?name={hostname}", "/servers/?name={hostname}"]
+)
 async def test_the_404_of_a_mistyped_find_proves_nothing(provd, service, path):
     async with provd(find=BY_NAME | {"path": path}) as parts:
         [check] = await check_inventory(parts.config, {})
@@ -331,4 +333,21 @@ async def test_a_restored_pending_registration_creates_no_second_entry(tmp_path,
     async with provd(**changes) as parts:
         error = await send(parts, host)
         assert NAME_IT in error if changes else error == ""
+    assert len(service.servers) == 1
+
+
+async def test_a_put_over_an_entry_that_differs_in_a_constant_has_not_created_it(provd, service):
+    service.id_field = "name"
+    service.afterwards["PUT"] = (200, service.add(name="pve1", status="planned"))
+    find = BY_NAME | {"match": {"name": "{hostname}", "status": "active"}, "id": "name"}
+    create = {
+        "method": "PUT",
+        "path": "/servers/{hostname}",
+        "body": BODY | {"status": "active"},
+        "id": "name",
+    }
+    async with provd(find=find, create=create) as parts:
+        host = await installed(parts)
+        await send(parts, host)
+        assert STAYS in await remove(parts, host)
     assert len(service.servers) == 1
