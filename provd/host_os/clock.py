@@ -1,4 +1,4 @@
-"""Sets the clock of a system that has not reached a time server."""
+"""Sets the clock of a new system that has not reached a time server."""
 
 from collections.abc import Awaitable, Callable
 
@@ -20,6 +20,16 @@ systemctl start chrony
 exit "$status"
 """
 
+# A graph of Proxmox VE takes no value that is older than its last one. pmxcfs creates the files again.
+_RESET_GRAPHS = """\
+[ -d "$r/var/lib/rrdcached/db" ] || exit 0
+systemctl stop rrdcached
+find "$r/var/lib/rrdcached" -type f -delete
+systemctl start rrdcached
+"""
+LONGEST_GAP_SECONDS = 3600
+"""How long the graphs may stay empty after the clock has gone back."""
+
 Clock = Callable[[], Awaitable[int]]
 """A function that returns the time in seconds since 1970."""
 
@@ -35,8 +45,9 @@ def parse_time(output: str) -> int:
 async def set_clock(run: Run, reference: Clock, *, may_go_back: bool) -> str:
     """Set the system's clock to `reference`, and return how wrong it was, or "" if it is unchanged.
 
-    A system that has reached a time server is left alone. Raises `ProfileFailed` if the clock is ahead and
-    may not go back, or if it is still wrong afterwards.
+    A system that has reached a time server is left alone. One that was far ahead loses the graphs that it
+    has dated in the future. Raises `ProfileFailed` if the clock is ahead and may not go back, or if it is
+    still wrong afterwards.
     """
     ahead = await seconds_ahead(run, reference)
     if not ahead or await run_script(run, _IS_SYNCHRONIZED) == "yes":
@@ -47,6 +58,8 @@ async def set_clock(run: Run, reference: Clock, *, may_go_back: bool) -> str:
     await run_script(run, _SET_CLOCK, str(await reference()))
     if await seconds_ahead(run, reference):
         raise ProfileFailed(f"it was {error}, and is still wrong")
+    if ahead > LONGEST_GAP_SECONDS:
+        await run_script(run, _RESET_GRAPHS)
     return f"its clock was {error}"
 
 

@@ -110,8 +110,10 @@ async def noon():
 async def test_a_wrong_clock_is_set(fresh, ahead, synchronized, left):
     fresh.put("run/clock", str(NOON + ahead))
     fresh.put("run/synchronized", synchronized)
+    graph = fresh.put("var/lib/rrdcached/db/pve-node-9.0/pve", "")
     await set_clock(fresh.run, noon, may_go_back=True)
     assert int(fresh.read("run/clock")) == NOON + left
+    assert graph.exists() is (ahead <= left)
 
 
 async def test_the_clock_of_provd_alone_turns_no_clock_back(fresh):
