@@ -24,7 +24,7 @@ class NodeSettings:
     timezone: str = ""
     bridges: frozenset[str] = frozenset()
     management: str = ""
-    """The interface with the gateway, like `vmbr0`, or `vmbr0.10` for a VLAN."""
+    """The bridge and VLAN of the interface with the gateway, like `vmbr0` or `vmbr0.10`."""
 
 
 @frozen
@@ -90,9 +90,11 @@ def _unanimous(values: Collection[str]) -> str:
 def _other_repository(name: str, own: str, shared: str) -> Difference:
     has = f"the repository {own}" if own else "no repository of Proxmox VE"
     message = f"{name} has {has}, but the other nodes have {shared}."
-    if shared == TEST_REPOSITORY:
-        where = "it in Proxmox VE: select the node, then Updates → Repositories."
-        return Difference("repositories", message, f"After the installation, add {where}", f"Add {where}")
+    if TEST_REPOSITORY in (own, shared):  # A profile neither adds nor removes it.
+        where = "that in Proxmox VE: select the node, then Updates → Repositories."
+        return Difference(
+            "repositories", message, f"After the installation, change {where}", f"Change {where}"
+        )
     key = " and its `subscription_key`" if shared == Repositories.ENTERPRISE else ""
     return _in_profile("repositories", name, message, f"`repositories: {shared}`{key}")
 

@@ -63,7 +63,7 @@ class NewNodeReader:
         known = record.only({guest.vmid for guest in survey.guests}).candidates
         left = (guest for guest in survey.guests if inherits and facts.is_this_host(guest.node))
         nodes = new.others.settings.values() if new.others is not None else ()
-        networks = {node.management for node in nodes if node.management} or {"vmbr0"}
+        networks = {node.management for node in nodes}
         found = FoundGuests(
             everyone=tuple(_seen_from(networks, guest, configs.get(vmid)) for vmid, guest in known.items()),
             # Only its configuration has the name of such a guest.
@@ -73,6 +73,11 @@ class NewNodeReader:
 
 
 def _seen_from(networks: Collection[str], guest: KnownGuest, config: GuestConfig | None) -> KnownGuest:
-    """Return the guest with its addresses outside the management `networks` as reported, and so uncertain."""
-    outside = config.addresses_outside(networks) if config is not None else frozenset()
+    """Return the guest with its addresses outside the management `networks` as reported, and so uncertain.
+
+    It stays as it is unless the network of each node is known.
+    """
+    if config is None or not networks or "" in networks:
+        return guest
+    outside = config.addresses_outside(networks)
     return evolve(guest, configured=guest.configured - outside, reported=guest.reported | outside)

@@ -44,6 +44,11 @@ def holds_data(path: str) -> bool:
     return not path.startswith("/dev/") or _BLOCK_DEVICE.match(path) is not None
 
 
+def network_name(bridge: str, tag: str) -> str:
+    """Return the name of a VLAN on a bridge, like `vmbr0.10`. VLAN 1 is the bridge's own."""
+    return bridge if tag in ("", "1") else f"{bridge}.{tag}"
+
+
 def is_true(value: str | None) -> bool:
     """Whether a value in a Proxmox VE configuration means true: `1`, `yes`, `on` or `true`."""
     return (value or "").lower() in ("1", "yes", "on", "true")
@@ -200,8 +205,7 @@ class GuestConfig:
         settings: dict[str, str] = {}
         for key in filter(re.compile(r"net\d+").fullmatch, self.settings):
             nic = self.options(key)
-            tag = nic.get("tag", "1")
-            if nic.get("bridge", "") + ("" if tag == "1" else f".{tag}") not in networks:
+            if network_name(nic.get("bridge", ""), nic.get("tag", "")) not in networks:
                 cloud_init = key.replace("net", "ipconfig")
                 settings |= {key: f"ip={nic.get('ip', '')}", cloud_init: self.settings.get(cloud_init, "")}
         return evolve(self, settings=settings).addresses

@@ -86,3 +86,22 @@ def test_only_a_guest_in_a_network_of_the_nodes_certainly_has_its_address_there(
     )
     for config in (container, machine):
         assert config.addresses_outside({"vmbr0", "vmbr1.10"}) == ({"10.0.0.40"} if is_outside else set())
+
+
+@pytest.mark.parametrize(
+    ("row", "network"),
+    [
+        ({"iface": "vmbr1", "type": "bridge"}, "vmbr1"),
+        ({"iface": "vmbr0.1", "type": "vlan"}, "vmbr0"),
+        ({"iface": "vmbr0.10", "type": "vlan", "vlan-id": "10", "vlan-raw-device": "vmbr0"}, "vmbr0.10"),
+        ({"iface": "vlan10", "type": "vlan", "vlan-raw-device": "vmbr0"}, "vmbr0.10"),
+        ({"iface": "mgmt", "type": "vlan", "vlan-id": 10, "vlan-raw-device": "vmbr0"}, "vmbr0.10"),
+        ({"iface": "mgmt", "type": "OVSIntPort", "ovs_bridge": "vmbr0", "ovs_tag": "10"}, "vmbr0.10"),
+        ({"iface": "mgmt", "type": "OVSIntPort", "ovs_bridge": "vmbr0"}, "vmbr0"),
+        ({"iface": "eno1.10", "type": "vlan"}, ""),
+        ({"iface": "eno1", "type": "eth"}, ""),
+    ],
+)
+async def test_the_management_network_is_named_as_guests_name_it(row, network):
+    found = await read(network=[{"iface": "vmbr0", "type": "bridge"}, row | {"gateway": "10.0.0.1"}])
+    assert found.management == network

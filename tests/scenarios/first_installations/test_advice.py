@@ -155,7 +155,8 @@ async def test_a_guest_in_another_network_is_only_a_warning(tmp_path):
     async with open_site(tmp_path, Draw()) as site:
         add_container(site.world, "bridge=vmbr0,tag=66")
         await site.install()
-        assert (site.result["outcome"], site.said) == ("done", "")
+        assert site.result["outcome"] == "done"
+        assert "CT 140 (guest140) may have too" in site.said
         assert Event.HOST_LEASE_DOUBTFUL in await site.world.events(site.result)
 
 
@@ -180,23 +181,28 @@ async def test_a_host_that_is_gone_can_be_removed_for_its_address(tmp_path):
         assert (site.result["outcome"], site.said) == ("done", "")
 
 
-@pytest.mark.parametrize("has_subscription", [False, True])
-async def test_a_system_that_the_owner_has_installed_follows_the_same_rules(tmp_path, has_subscription):
+@pytest.mark.parametrize("choice", ["", "enterprise", "test"])
+async def test_a_system_that_the_owner_has_installed_follows_the_same_rules(tmp_path, choice):
     drawn = Draw(repositories=("no-subscription",), former="guests", second_bridge="used")
     async with open_site(tmp_path, drawn) as site:
         request = {"onto": await site.world.install_by_hand(site.machine, FORMER), "server_type": "nuc"}
         with (site.machine.root / "etc/network/interfaces").open("a") as interfaces:
             interfaces.write("\niface vmbr1 inet manual\n\tbridge-ports none\n")
-        if has_subscription:
+        if choice == "test":
+            (site.machine.root / "etc/apt/sources.list").write_text(
+                "deb http://mirror.test/pve trixie pve-test\n"
+            )
+        if choice == "enterprise":
             with (site.machine.root / "usr/local/bin/pvesubscription").open("a") as program:
                 program.write("echo 'key: pve2c-0123456789'\n")
         await site.start_by_api("/api/fresh-system/join", request)
         for text in (site.plan, site.said):
             assert re.search(r"inherit\w+ VM 300", text)
             assert "vmbr1" not in text
-        repository = "enterprise" if has_subscription else "no-subscription"
-        assert settings_of(site.machine.root)["repository"] == repository
-        assert ("has the repository enterprise" in site.said) is has_subscription
+        assert (settings_of(site.machine.root)["repository"] == "no-subscription") is (not choice)
+        assert re.findall(r"has the repository (\w+), but", site.said) == ([choice] if choice else [])
+        log = await site.world.messages(site.result)
+        assert any("like the other nodes" in line for line in log) is (not choice)
 
 
 async def test_the_second_host_of_a_new_cluster_names_another_time(tmp_path):

@@ -33,7 +33,11 @@ def compared_with_others(facts: RebuildFacts) -> Iterator[Check]:
     for difference in differences:
         yield warning(difference.subject, difference.message, compared, difference.advice)
     if takes_repository(facts):
-        unless = ", unless it has a subscription key" if facts.manual_install is not None else ""
+        unless = (
+            ", unless it has a subscription key or the test repository"
+            if facts.manual_install is not None
+            else ""
+        )
         message = f"{facts.name} gets the repository no-subscription, like the other nodes{unless}."
         yield warning("repositories", message, f"{compared}; `repositories` in its profile decides otherwise")
     if gap := others.gap(facts.name):

@@ -34,12 +34,11 @@ def unusable_storage(facts: RebuildFacts) -> Check | None:
     if (own := _new_storage(facts)) is None or storages is None:
         return None
     name = "unusable storage"
-    # The profile's script may create the pool. If it does not, the log of the operation says so.
-    lacking = of_other_systems(own, facts.name, storages) if not facts.profile.script else ()
-    for storage in filter(own.has_place_of, lacking):
+    unless = ", unless your script creates it" if facts.profile.script else ""
+    for storage in filter(own.has_place_of, of_other_systems(own, facts.name, storages)):
         message = (
             f"The installer creates no thin pool {storage.pool}/{storage.thinpool}, so guests on the storage "
-            f"{storage.id} cannot run on {facts.name}."
+            f"{storage.id} cannot run on {facts.name}{unless}."
         )
         return warning(name, message, advice=how_to_restrict(facts, storage.id))
     entries = [storage for storage in storages if own.is_defined_by(storage)]

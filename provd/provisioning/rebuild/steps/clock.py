@@ -53,11 +53,14 @@ async def difference_from_cluster(context: Context) -> list[str]:
     """Return a sentence if the host's clock differs from another node's. That needs the SSH key.
 
     A host of a new cluster gets its time before the cluster exists, and a time server can disagree with it.
-    Raises `ClusterFailed` and `ProfileFailed`.
     """
     if context.services.admin.key is None:
         return []
-    if not (ahead := await clock.seconds_ahead(context.run, partial(_node_time, context))):
+    try:
+        ahead = await clock.seconds_ahead(context.run, partial(_node_time, context))
+    except (ClusterFailed, ProfileFailed, trio.TooSlowError) as exc:
+        return [f"provd could not compare the clock of {context.node}: {str(exc) or 'no response in time'}."]
+    if not ahead:
         return []
     return [
         f"The clock of {context.node} differs from the cluster's by {duration(abs(ahead))}. "

@@ -6,10 +6,11 @@ import trio
 
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
+from provd.domain.provisioning.profile import Repositories
 from provd.domain.text.wording import duration, listed
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.steps import free_repository_step
-from provd.host_os.scripts import run_script
+from provd.host_os.scripts import SOURCES, run_script
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.provisioning.preflight.address_conflicts import known_conflict
@@ -23,6 +24,7 @@ COMPARE_SECONDS = 180.0
 
 # Only a system that the owner has installed can have one.
 _SUBSCRIPTION_KEY = "pvesubscription get | grep -o '^key:' || true"
+_TAKE_OVER = SOURCES + "active | grep -o pve-no-subscription || true"
 
 
 async def _take_repository(context: Context) -> str:
@@ -38,7 +40,8 @@ async def _take_repository(context: Context) -> str:
         with trio.fail_after(step.seconds):
             if await run_script(context.run, _SUBSCRIPTION_KEY):
                 return "it has a subscription key"
-            await step.take(context.run)
+            if not await run_script(context.run, _TAKE_OVER, Repositories.NO_SUBSCRIPTION):
+                return "it keeps the test repository"
     except (ProfileFailed, trio.TooSlowError) as exc:
         why = str(exc) or "it took too long"
         message = f"could not give {context.node} the repository no-subscription: {why}. {step.advice}"
@@ -85,6 +88,11 @@ def _shared_with_others(context: Context) -> list[str]:
             f"{context.node} has {address}, which is also the address of {conflict.who}. "
             "Give one of them another address."
         )
+    elif conflict:
+        sentences.append(
+            f"{context.node} has {address}, which {conflict.who} may have too. "
+            "If so, and they are in the same network, give one of them another address."
+        )
     return sentences
 
 
@@ -93,7 +101,7 @@ async def _compare(context: Context) -> str:
     try:
         with trio.fail_after(COMPARE_SECONDS):
             sentences = await _differences(context)
-    except (ClusterFailed, ProfileFailed, SshFailed, trio.TooSlowError) as exc:
+    except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
         why = str(exc) or f"no response within {duration(COMPARE_SECONDS)}"
         sentences = [f"provd could not compare {context.node} with the other nodes: {why}."]
     sentences += _shared_with_others(context)

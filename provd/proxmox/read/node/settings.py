@@ -1,7 +1,7 @@
 """Reads the repository, DNS server, time zone and bridges of a node from the API (pve-manager 8.4 to 9.2)."""
 
 import json
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Collection
 from urllib.parse import quote
 
 from attrs import frozen
@@ -9,7 +9,8 @@ from attrs import frozen
 from provd.domain.provisioning.network import is_on_the_node
 from provd.domain.provisioning.node_settings import TEST_REPOSITORY, NodeSettings
 from provd.domain.provisioning.profile import Repositories
-from provd.proxmox.api.responses import parse, parse_rows, unexpected
+from provd.proxmox.api.responses import parse, rows, unexpected, with_underscores
+from provd.proxmox.read.guest_config import network_name
 from provd.proxmox.read.guests import Run, output_of
 from provd.proxmox.ssh.shell import shell
 
@@ -59,6 +60,18 @@ class _Interface:
     iface: str
     type: str = ""
     gateway: str = ""
+    vlan_raw_device: str = ""
+    vlan_id: int | None = None
+    ovs_bridge: str = ""
+    ovs_tag: int | None = None
+
+    def network(self, bridges: Collection[str]) -> str:
+        """Return the bridge and VLAN that it is in, like `vmbr0.10`. Empty if it is on none of `bridges`."""
+        parent, _, suffix = self.iface.partition(".")
+        bridge = self.ovs_bridge or self.vlan_raw_device or parent
+        # An interface like vlan10 has its tag in its name.
+        tag = self.ovs_tag or self.vlan_id or suffix or (self.vlan_raw_device and parent.removeprefix("vlan"))
+        return network_name(bridge, str(tag)) if bridge in bridges else ""
 
 
 async def read_node_settings(get: Get, node: str) -> NodeSettings:
@@ -67,7 +80,9 @@ async def read_node_settings(get: Get, node: str) -> NodeSettings:
     sources = parse(_Sources, await get(path := f"{base}/apt/repositories"), path)
     dns = parse(_Dns, await get(path := f"{base}/dns"), path)
     time = parse(_Time, await get(path := f"{base}/time"), path)
-    interfaces = parse_rows(_Interface, await get(path := f"{base}/network"), path)
+    path = f"{base}/network"
+    interfaces = [parse(_Interface, with_underscores(row), path) for row in rows(await get(path), path)]
+    bridges = frozenset(row.iface for row in interfaces if row.type in ("bridge", "OVSBridge"))
     components = {
         component
         for file in sources.files
@@ -80,8 +95,8 @@ async def read_node_settings(get: Get, node: str) -> NodeSettings:
         repository=next((name for component, name in _COMPONENTS.items() if component in components), ""),
         dns=next((server for server in servers if server and not is_on_the_node(server)), ""),
         timezone=time.timezone.replace("Etc/UTC", "UTC"),
-        bridges=frozenset(row.iface for row in interfaces if row.type in ("bridge", "OVSBridge")),
-        management=next((row.iface for row in interfaces if row.gateway), ""),
+        bridges=bridges,
+        management=next((row.network(bridges) for row in interfaces if row.gateway), ""),
     )
 
 

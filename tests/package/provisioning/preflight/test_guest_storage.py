@@ -15,6 +15,7 @@ from provd.domain.provisioning.local_storage import (
     of_other_systems,
     restriction,
 )
+from provd.domain.provisioning.profile import Profile
 from provd.operations.step import Situation
 from provd.provisioning.preflight.checks.storage import adds_storage, unusable_storage
 from provd.provisioning.preflight.fact_groups import Restoration
@@ -111,9 +112,11 @@ def test_a_former_node_is_new_unless_its_backup_is_restored():
 
 
 def test_the_plan_names_a_storage_that_the_new_node_cannot_use():
-    def check(*storages):
-        return unusable_storage(evolve(seen(storages=storages), host=host(hostname="new")))
+    def check(*storages, script=None):
+        facts = evolve(seen(storages=storages), host=host(hostname="new"), profile=Profile(script=script))
+        return unusable_storage(facts)
 
+    assert "unless your script" in check(evolve(LVM, thinpool="vms"), script="own.sh").message
     other = check(evolve(LVM, thinpool="vms"))
     assert "no thin pool pve/vms" in other.message
     assert "pvesm set local-lvm --nodes" in other.advice
