@@ -189,14 +189,17 @@ class HostEntry:
 
     async def _create_and_search(self, find: Find, *, is_repeat: bool) -> None:
         """Send `create`, and check that `find` returns the new entry."""
+        failure = None
         try:
             entry = await self._create(may_repeat=not is_repeat)
         except RegistrationFailed as exc:
-            if exc.may_have_acted and (sent := self._stored()):
+            failure = exc
+        if failure is not None:
+            if failure.may_have_acted and (sent := self._stored()):
                 with suppress(InventoryFailed):
                     if (await self._settle(find, sent)).origin is Origin.CREATED:
                         return
-            raise
+            raise failure
         if entry.origin is Origin.SENT:
             entry = await self._settle(find, entry)
             if entry.origin is not Origin.UNKNOWN:
@@ -334,17 +337,19 @@ class HostEntry:
             await self._save(evolve(entry, origin=Origin.UNKNOWN, id=None, values=self.values))
         try:
             response = await self.client.send(request)
-            if not response.is_success:
-                raise self.client.error(response)
+            failure = None if response.is_success else self.client.error(response)
         except RegistrationFailed as exc:
-            if not exc.may_have_acted:
-                await self._save(entry)
-            # A wrong path gives 404 too, so that does not justify a new entry.
-            if exc.status in GONE and self.section.find is None:
-                advice = f"If the ID is wrong, run {self._id_command}. If the entry was deleted, run"
-                raise InventoryFailed(f"{exc}. {advice} {self._create_command}") from exc
-            raise
-        await self._follow(entry, new_id, response)
+            failure = exc
+        if failure is None:
+            await self._follow(entry, new_id, response)
+            return
+        if not failure.may_have_acted:
+            await self._save(entry)
+        # A wrong path gives 404 too, so that does not justify a new entry.
+        if failure.status in GONE and self.section.find is None:
+            advice = f"If the ID is wrong, run {self._id_command}. If the entry was deleted, run"
+            raise InventoryFailed(f"{failure}. {advice} {self._create_command}") from failure
+        raise failure
 
     def _id_after(self, update: Update, entry: Entry) -> EntryId | None:
         """Return the new value if the entry's ID is a value of the host that this update changes."""
