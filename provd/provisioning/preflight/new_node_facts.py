@@ -28,19 +28,19 @@ class NewNodeReader:
     used_names: UsedNames
 
     async def add_to(self, facts: RebuildFacts, password: Secret | None) -> RebuildFacts:
-        """Return `facts` with `new_node`, unless the host is a node, or gets an old system back."""
-        if facts.cluster_node is not None or facts.restoration.plan is not None:
-            return facts
+        """Return `facts` with `new_node`. A node, or a host that gets an old system back, is not compared."""
         host = facts.host
-        joins = self.access.joins(host) or bool(facts.choices.new_cluster)
-        new = NewNodeFacts(compares=joins, gets_free_repository=self.systems.needs_free_repository(host))
-        # A host that stays out of the cluster needs a free address too.
-        if isinstance(survey := facts.lookup.survey, Survey):
-            new = await self._with_cluster(new, facts, survey, password)
+        new = NewNodeFacts()
+        if facts.cluster_node is None and facts.restoration.plan is None:
+            joins = self.access.joins(host) or bool(facts.choices.new_cluster)
+            new = NewNodeFacts(compares=joins, gets_free_repository=self.systems.needs_free_repository(host))
+            # A host that stays out of the cluster needs a free address too.
+            if isinstance(survey := facts.lookup.survey, Survey):
+                new = await self._with_cluster(new, facts, survey, password)
         read = self.systems.store.read
         if current := read(lambda db: inspections.current(db, host.id)):
             new = evolve(new, inspection=current[1])
-            if (lease := current[1].lease) is not None:
+            if (lease := current[1].lease) is not None and lease.cidr.ip != host.ip:
                 conflict = read(lambda db: known_conflict(db, host, lease.cidr.ip, [host.mac], new.guests))
                 new = evolve(new, lease_conflict=conflict)
         return evolve(facts, new_node=new)
