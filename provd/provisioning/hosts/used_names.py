@@ -29,10 +29,10 @@ class UsedNames:
         if not admin.has_cluster:
             return frozenset()
         await self.node_machines.refresh()
-        if names := await self.directories():
-            return names
         guests = self.node_machines.store.read(known_guests.everyone)
         with trio.move_on_after(REFRESH_SECONDS), suppress(ClusterFailed):
+            if names := await self.directories():
+                return names
             guests = tuple(await admin.guests(None, avoid=""))
         return frozenset(guest.node.lower() for guest in guests)
 
