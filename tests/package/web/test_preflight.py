@@ -174,8 +174,8 @@ async def test_some_checks_cannot_be_overridden(tmp_path: Path) -> None:
 
 async def test_an_inaccessible_cluster_is_unknown(lab: World) -> None:
     """A wrong password in the file blocks the rebuild. Entering the right one solves it."""
-    host = await lab.register("pve9")
     set_passwords(lab, pve1="new", pve2="new", pve3="new")
+    host = await lab.register("pve9")
     view = await lab.observe(host)
     assert view["verdict"] == "blocked"
     assert of(view, "cluster")["result"] == "unknown"

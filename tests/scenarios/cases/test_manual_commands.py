@@ -74,9 +74,10 @@ async def prepare(terminal, page):
 
 
 def test_each_tutorial_and_how_to_has_commands_that_run():
-    """`owner_tools/test_two_files.py` runs those of its page."""
+    """`owner_tools/test_two_files.py` runs those of its page, and the inventory's tests use its examples."""
     teaching = {page.name for title in ("Tutorials", "How-tos") for page in chapters()[title]}
-    assert {page for run in RUNS for page in run if any(commands_of(page))} == teaching - {"two-files"}
+    run_elsewhere = {"two-files", "inventory"}
+    assert {page for run in RUNS for page in run if any(commands_of(page))} == teaching - run_elsewhere
 
 
 @pytest.mark.parametrize("run", RUNS, ids=lambda run: run[0])

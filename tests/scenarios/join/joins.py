@@ -4,11 +4,11 @@ from deploy.lab.machine.machine import Machine
 from support.daemon.world import Json, World
 
 
-async def started(world: World) -> tuple[Machine, Json]:
+async def started(world: World, **fields: str) -> tuple[Machine, Json]:
     """A rebuild whose machine has just been powered on."""
     await world.start()
     machine = world.machine()
-    operation = await world.rebuild(await world.register(machine))
+    operation = await world.rebuild(await world.register(machine, **fields))
     world.power_on(machine)
     return machine, operation
 

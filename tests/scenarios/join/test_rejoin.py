@@ -20,7 +20,7 @@ async def failed_join(world: World) -> tuple[Machine, Json]:
     guest_of_former_installation = world.cluster.pve / "nodes/nuc1/qemu-server/101.conf"
     guest_of_former_installation.parent.mkdir(parents=True)
     guest_of_former_installation.write_text("memory: 2048\n")
-    machine, operation = await started(world)
+    machine, operation = await started(world, hostname="nuc1")
     if alone:
         await world.time_out_join(operation)
     over = await world.until_over(operation)
