@@ -5,6 +5,7 @@ from typing import Any
 
 from sushy_tools.emulator import main
 from sushy_tools.emulator.resources.systems import fakedriver
+from werkzeug.serving import WSGIRequestHandler
 
 from support.bmc.chassis_control import tell
 
@@ -25,4 +26,7 @@ class SystemsDriver(fakedriver.FakeDriver):  # type: ignore[misc]
 
 
 fakedriver.FakeDriver = SystemsDriver
+# Nagle's algorithm holds the body of a response back for 40 ms, while this process sleeps. The simulator would
+# move its clock meanwhile, past the time limit of the request.
+WSGIRequestHandler.disable_nagle_algorithm = True
 main.main()
