@@ -199,6 +199,8 @@ class Create:
     """The JSON body."""
     id: Annotated[str, id_source] = "id"
     """The field of the reply that has the new ID. If the ID is a value of the host, its placeholder."""
+    never_updates: bool = False
+    """Whether this POST never changes an existing entry. Otherwise provd needs a 201 to remove one later."""
 
 
 @frozen(kw_only=True)

@@ -23,7 +23,7 @@ class Origin(StrEnum):
     UNKNOWN = "unknown"
     """The entry may exist. If it turns up, nothing proves that it is provd's."""
     CREATED = "created"
-    """provd has proof that its own `create` has made the entry."""
+    """provd has proof that the entry is the result of its own `create`."""
     FOUND = "found"
     """The entry exists, but may be the owner's, so provd never removes it."""
 
@@ -42,6 +42,8 @@ class Entry:
     """When it became `SENT` or `UNKNOWN`."""
     may_repeat: bool = False
     """Whether provd may send `create` once more if the entry does not turn up."""
+    may_be_older: bool = False
+    """Whether `create` was a POST without the status 201, with which a service can also update an entry."""
 
 
 def get(db: Db, host_id: HostId) -> Entry | None:
@@ -66,6 +68,7 @@ def _from_row(row: sqlite3.Row) -> Entry:
         values=json.loads(row["host_values"]),
         since=parse_optional_timestamp(row["since"]),
         may_repeat=bool(row["may_repeat"]),
+        may_be_older=bool(row["may_be_older"]),
     )
 
 
@@ -75,8 +78,8 @@ def put(db: Db, host_id: HostId, entry: Entry | None) -> None:
     if entry is not None:
         db.execute(
             """INSERT INTO inventory_entries
-                      (host_id, service, origin, entry_id, host_values, since, may_repeat)
-               SELECT id, ?, ?, ?, ?, ?, ? FROM hosts WHERE id = ?""",
+                      (host_id, service, origin, entry_id, host_values, since, may_repeat, may_be_older)
+               SELECT id, ?, ?, ?, ?, ?, ?, ? FROM hosts WHERE id = ?""",
             (
                 entry.service,
                 entry.origin,
@@ -84,6 +87,7 @@ def put(db: Db, host_id: HostId, entry: Entry | None) -> None:
                 json.dumps(dict(entry.values)),
                 timestamp(entry.since) if entry.since else None,
                 entry.may_repeat,
+                entry.may_be_older,
                 host_id,
             ),
         )

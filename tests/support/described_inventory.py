@@ -24,6 +24,7 @@ from provd.store.baremetal import identities
 from provd.wiring import open_parts
 
 REST, NETBOX = re.findall(r"```yaml\n(.*?)```", pages()["inventory"].text, re.DOTALL)
+ONLY_CREATES = yaml.safe_load(REST)["infrastructure"]["create"] | {"never_updates": True}
 TOKEN = "token-which-nobody-may-see"
 
 
@@ -103,6 +104,8 @@ class RestService:
     """The reply to a search without a result."""
     id_field: str = "id"
     """The field by which a path names a server."""
+    updates_by_name: bool = False
+    """Whether a POST updates the server with its name, if there is one, and always gets 200."""
     instead: dict = field(factory=dict)
     """By method, a status and a body for its next request, which has no effect."""
     afterwards: dict = field(factory=dict)
@@ -132,7 +135,13 @@ class RestService:
     def _act(self, method, target, body):
         path, _, query = target.partition("?")
         if path == "/api/servers" and method == "POST":
-            return 201, self.add(**json.loads(body))
+            values = json.loads(body)
+            if not self.updates_by_name:
+                return 201, self.add(**values)
+            named = [server for server in self.servers.values() if server["name"] == values["name"]]
+            server = named[0] if named else self.add()
+            server.update(values)
+            return 200, server
         if path == "/api/servers":
             wanted = {} if self.ignores_filters else dict(parse_qsl(query))
             found = [server for server in self.servers.values() if wanted.items() <= server.items()]

@@ -50,6 +50,18 @@ def identified(known: Entry | None, service: str, entry_id: EntryId, values: Val
     return Entry(service=service, origin=Origin.FOUND, id=entry_id, values=values)
 
 
+def why_it_stays(section: InfrastructureSection, entry: Entry | None) -> str:
+    """Return why `remove` spares this result of provd's `create`, and what allows it. Empty: it does not."""
+    if section.create is None or section.remove is None or section.create.never_updates:
+        return ""
+    if entry is None or entry.origin is not Origin.CREATED or not entry.may_be_older:
+        return ""
+    return (
+        "create did not get the status 201, so it may have updated an entry of yours. If your service never "
+        "does that, set infrastructure.create.never_updates to true, and restart provd"
+    )
+
+
 def _collection(path: str) -> str:
     """Return a path without its query, and without a placeholder as its last segment."""
     return re.sub(r"(?<=/)\{\w+\}/$|/\{\w+\}$", "", path.partition("?")[0])
@@ -106,6 +118,8 @@ class HostEntry:
                 f"removed nothing from the inventory. If {name} has an entry, it stays, because provd "
                 "cannot prove that it has created it"
             )
+        if reason := why_it_stays(self.section, known):
+            return f"the entry {known.id} of {name} stays in the inventory, so remove it there: {reason}"
         if find is not None and not await self._is_still_there(find, known):
             return (
                 f"removed nothing from the inventory, because find does not return the entry {known.id} of "
@@ -225,7 +239,7 @@ class HostEntry:
         is_recent = entry.since is not None and now() < entry.since + SETTLING_TIME
         is_own = is_recent if entry.id is None else str(entry.id) == str(match.id)
         if is_own:
-            match = evolve(match, origin=Origin.CREATED)
+            match = evolve(match, origin=Origin.CREATED, may_be_older=entry.may_be_older)
         await self._save(match)
         return match
 
@@ -266,9 +280,13 @@ class HostEntry:
         find = self.section.find
         assert create is not None
         request = fill(create, self.values)
-        origin = Origin.UNKNOWN if self._may_overwrite(create) else Origin.SENT
         sent = Entry(
-            service=self._service, origin=origin, values=self.values, since=now(), may_repeat=may_repeat
+            service=self._service,
+            origin=Origin.UNKNOWN if self._may_overwrite(create) else Origin.SENT,
+            values=self.values,
+            since=now(),
+            may_repeat=may_repeat,
+            may_be_older=create.method == "POST",
         )
         before = self._stored()
         await self._save(sent)
@@ -308,6 +326,7 @@ class HostEntry:
     def _created(self, create: Create, sent: Entry, response: Response) -> Entry:
         """Return the entry after a successful reply. Any but 201 can also mean an update or an error."""
         is_new = response.status_code == HTTPStatus.CREATED
+        sent = evolve(sent, may_be_older=sent.may_be_older and not is_new)
         placeholder = PLACEHOLDER.fullmatch(create.id)
         reply_id = None if placeholder else id_in(_json_of(response), create.id)
         if self.section.find is None:

@@ -20,7 +20,7 @@ from provd.inventory.client import InventoryClient, open_inventory
 from provd.inventory.replies import EntryId, id_in
 from provd.inventory.requests import Values, hardware_id_of, preview, values_of
 from provd.provisioning.hosts.inventory import Registration, register, unregister
-from provd.provisioning.hosts.inventory_entry import HostEntry, identified, service_of
+from provd.provisioning.hosts.inventory_entry import HostEntry, identified, service_of, why_it_stays
 from provd.store import hosts, inventory_entries, inventory_outbox, operations
 from provd.store.baremetal import identities
 from provd.store.database import Db, now
@@ -242,7 +242,7 @@ class InventoryOutbox:
             await self._register(pending)
         except InventoryFailed as exc:
             error = str(exc)
-        await self._app_state.change(partial(_record, pending, error))
+        await self._app_state.change(partial(_record, self._config.infrastructure, pending, error))
         return error
 
     async def _register(self, pending: PendingRegistration) -> None:
@@ -266,13 +266,15 @@ class InventoryOutbox:
                 raise InventoryFailed(f"{_unmapped(host)}. Add it, and restart provd")
 
 
-def _record(pending: PendingRegistration, error: str, change: Change) -> None:
+def _record(section: InfrastructureSection, pending: PendingRegistration, error: str, change: Change) -> None:
     """Record and log the result of an attempt, unless the queued entry has changed meanwhile."""
     if inventory_outbox.of_host(change.db, pending.host_id) != pending:
         return  # the host was removed, or queued again, in the meantime
     if not error:
         inventory_outbox.delivered(change.db, pending.host_id)
         message = f"{pending.hostname} is in the inventory"
+        if reason := why_it_stays(section, inventory_entries.get(change.db, pending.host_id)):
+            message += f". A removal would leave it there: {reason}"
         event = Event.INVENTORY_TOLD
         level = Level.INFO
     else:

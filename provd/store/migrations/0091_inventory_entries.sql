@@ -5,5 +5,6 @@ CREATE TABLE inventory_entries (
     entry_id          TEXT NOT NULL,                -- JSON: a number, a text or null
     host_values       TEXT NOT NULL,                -- JSON
     since             TEXT,
-    may_repeat        INTEGER NOT NULL
+    may_repeat        INTEGER NOT NULL,
+    may_be_older      INTEGER NOT NULL
 ) STRICT;

@@ -11,6 +11,7 @@ from provd.domain.errors import Conflict, Invalid, InventoryFailed
 from provd.store import hosts, inventory_outbox
 from provd.web.app import create_app
 from support.described_inventory import (
+    ONLY_CREATES,
     REST,
     TOKEN,
     RestService,
@@ -128,7 +129,7 @@ async def test_an_entry_that_was_only_found_is_updated_but_never_removed(provd, 
 @pytest.mark.parametrize("reply", UNCERTAIN.values(), ids=UNCERTAIN)
 async def test_an_entry_that_is_found_after_an_uncertain_create_is_provds(provd, service, reply):
     service.afterwards["POST"] = reply
-    async with provd() as parts:
+    async with provd(create=ONLY_CREATES) as parts:
         host = await installed(parts)
         await send(parts, host)
         assert await send(parts, host) == ""
@@ -297,7 +298,7 @@ async def test_an_id_is_not_used_at_another_service(tmp_path, provd, changes):
 
 async def test_a_removal_ends_the_retries(provd, service):
     service.afterwards["POST"] = None
-    async with provd() as parts:
+    async with provd(create=ONLY_CREATES) as parts:
         host = await installed(parts)
         await send(parts, host)
         await remove(parts, host)

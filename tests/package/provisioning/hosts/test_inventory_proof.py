@@ -18,7 +18,16 @@ from provd.store import hosts, operations
 from provd.store.backup import back_up
 from provd.store.database import now
 from provd.store.restore import restore
-from support.described_inventory import REST, RestService, installed, provd_with, remove, section_of, send
+from support.described_inventory import (
+    ONLY_CREATES,
+    REST,
+    RestService,
+    installed,
+    provd_with,
+    remove,
+    section_of,
+    send,
+)
 
 MAC = "52:54:00:00:00:01"
 SPARE = "52:54:00:00:00:99"
@@ -100,7 +109,7 @@ async def test_an_entry_that_the_owner_adds_after_a_failed_create_stays(provd, s
 
 @pytest.mark.parametrize(("minutes", "left"), [(1, 0), (60, 1)])
 async def test_the_first_answered_search_proves_an_entry_only_soon(provd, service, wait, minutes, left):
-    async with provd() as parts:
+    async with provd(create=ONLY_CREATES) as parts:
         host = await installed(parts)
         await lose_reply_and_search(parts, service, host)
         wait(minutes)
@@ -351,3 +360,35 @@ async def test_a_put_over_an_entry_that_differs_in_a_constant_has_not_created_it
         await send(parts, host)
         assert STAYS in await remove(parts, host)
     assert len(service.servers) == 1
+
+
+@pytest.mark.parametrize(
+    ("changes", "is_reply_lost"),
+    [({}, False), ({}, True), ({"find": None}, False)],
+    ids=["find", "lost reply", "no find"],
+)
+async def test_an_entry_that_a_post_has_only_updated_stays(provd, service, changes, is_reply_lost):
+    service.updates_by_name = True
+    service.add(name="pve1", mac="", rack=4)
+    if is_reply_lost:
+        service.afterwards["POST"] = None
+    async with provd(**changes) as parts:
+        host = await installed(parts)
+        assert [await send(parts, host), await send(parts, host)] == ["", ""]
+        assert "the entry 1 of pve1 stays" in await remove(parts, host)
+    assert [server["rack"] for server in service.servers.values()] == [4]
+
+
+@pytest.mark.parametrize("changes", [{}, {"find": None}], ids=["find", "no find"])
+async def test_the_owner_says_that_a_post_with_200_only_creates(provd, service, changes):
+    service.afterwards["POST"] = (200, {"id": 1})
+    async with provd(**changes) as parts:
+        host = await installed(parts)
+        await send(parts, host)
+        [[logged]] = parts.store.read(
+            lambda db: db.execute("SELECT message FROM activity ORDER BY id DESC LIMIT 1").fetchall()
+        )
+        assert "set infrastructure.create.never_updates to true" in logged
+    async with provd(create=ONLY_CREATES, **changes) as parts:
+        assert await remove(parts, host) == "removed pve1 from the inventory"
+    assert service.servers == {}
