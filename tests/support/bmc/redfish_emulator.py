@@ -26,7 +26,7 @@ class SystemsDriver(fakedriver.FakeDriver):  # type: ignore[misc]
 
 
 fakedriver.FakeDriver = SystemsDriver
-# Nagle's algorithm holds the body of a response back for 40 ms, while this process sleeps. The simulator would
-# move its clock meanwhile, past the time limit of the request.
+# Nagle's algorithm holds the body of a response back for 40 ms, while this process sleeps. The simulator
+# would move its clock meanwhile, past the time limit of the request.
 WSGIRequestHandler.disable_nagle_algorithm = True
 main.main()
