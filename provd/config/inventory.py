@@ -200,7 +200,7 @@ class Create:
     id: Annotated[str, id_source] = "id"
     """The field of the reply that has the new ID. If the ID is a value of the host, its placeholder."""
     never_updates: bool = False
-    """Whether this POST never changes an existing entry. Otherwise provd needs a 201 to remove one later."""
+    """Whether this request never changes an existing entry. Otherwise a later removal needs its 201."""
 
 
 @frozen(kw_only=True)

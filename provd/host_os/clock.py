@@ -45,8 +45,8 @@ def parse_time(output: str) -> int:
 async def set_clock(run: Run, reference: Clock, *, may_go_back: bool) -> str:
     """Set the system's clock to `reference`, and return how wrong it was, or "" if it is unchanged.
 
-    A system that has reached a time server is left alone. One that was far ahead loses the graphs that it
-    has dated in the future. Raises `ProfileFailed` if the clock is ahead and may not go back, or if it is
+    A system that has reached a time server is left alone. One that was far ahead loses its graphs, which
+    would take no new values. Raises `ProfileFailed` if the clock is ahead and may not go back, or if it is
     still wrong afterwards.
     """
     ahead = await seconds_ahead(run, reference)
@@ -58,9 +58,13 @@ async def set_clock(run: Run, reference: Clock, *, may_go_back: bool) -> str:
     await run_script(run, _SET_CLOCK, str(await reference()))
     if await seconds_ahead(run, reference):
         raise ProfileFailed(f"it was {error}, and is still wrong")
-    if ahead > LONGEST_GAP_SECONDS:
+    if ahead <= LONGEST_GAP_SECONDS:
+        return f"its clock was {error}"
+    try:
         await run_script(run, _RESET_GRAPHS)
-    return f"its clock was {error}"
+    except ProfileFailed as exc:
+        return f"its clock was {error}. If its graphs stay empty, see `systemctl status rrdcached`: {exc}"
+    return f"its clock was {error}, so its graphs begin again"
 
 
 async def seconds_ahead(run: Run, reference: Clock) -> int:

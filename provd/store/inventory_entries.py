@@ -43,7 +43,7 @@ class Entry:
     may_repeat: bool = False
     """Whether provd may send `create` once more if the entry does not turn up."""
     may_be_older: bool = False
-    """Whether `create` was a POST without the status 201, with which a service can also update an entry."""
+    """Whether `create` did not get the status 201, and so may have updated an entry."""
 
 
 def get(db: Db, host_id: HostId) -> Entry | None:

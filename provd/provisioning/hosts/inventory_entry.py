@@ -286,7 +286,7 @@ class HostEntry:
             values=self.values,
             since=now(),
             may_repeat=may_repeat,
-            may_be_older=create.method == "POST",
+            may_be_older=True,
         )
         before = self._stored()
         await self._save(sent)
@@ -326,7 +326,7 @@ class HostEntry:
     def _created(self, create: Create, sent: Entry, response: Response) -> Entry:
         """Return the entry after a successful reply. Any but 201 can also mean an update or an error."""
         is_new = response.status_code == HTTPStatus.CREATED
-        sent = evolve(sent, may_be_older=sent.may_be_older and not is_new)
+        sent = evolve(sent, may_be_older=not is_new)
         placeholder = PLACEHOLDER.fullmatch(create.id)
         reply_id = None if placeholder else id_in(_json_of(response), create.id)
         if self.section.find is None:

@@ -30,11 +30,18 @@ class UsedNames:
             return frozenset()
         await self.node_machines.refresh()
         guests = self.node_machines.store.read(known_guests.everyone)
-        with trio.move_on_after(REFRESH_SECONDS), suppress(ClusterFailed):
+        names = frozenset[str]()
+
+        async def list_directories() -> None:
+            nonlocal names
             if names := await self.directories():
-                return names
-            guests = tuple(await admin.guests(None, avoid=""))
-        return frozenset(guest.node.lower() for guest in guests)
+                nursery.cancel_scope.cancel()
+
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(list_directories)
+            with trio.move_on_after(REFRESH_SECONDS), suppress(ClusterFailed):
+                guests = tuple(await admin.guests(None, avoid=""))
+        return names or frozenset(guest.node.lower() for guest in guests)
 
     async def directories(self) -> frozenset[str]:
         """Return the directories in /etc/pve/nodes, in lower case. Empty if provd cannot read them."""

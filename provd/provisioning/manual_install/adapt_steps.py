@@ -122,7 +122,7 @@ def _step(name: str, title: str, action: Callable[[Context], Awaitable[str]], ad
 
 ADAPT = (
     _step("ssh", "Set up SSH", _set_up_ssh, "Check that it runs, and that no firewall blocks its SSH ports."),
-    Step(name="adapt_clock", title="Set its clock", do=SET_CLOCK.do),
+    Step(name="adapt_clock", title="Set its clock", do=SET_CLOCK.do, warns=True),
     _step(
         "address",
         "Give it the node's address",

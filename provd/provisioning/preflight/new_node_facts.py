@@ -40,7 +40,8 @@ class NewNodeReader:
         read = self.systems.store.read
         if current := read(lambda db: inspections.current(db, host.id)):
             new = evolve(new, inspection=current[1])
-            if (lease := current[1].lease) is not None and lease.cidr.ip != host.ip:
+            lease = current[1].lease
+            if lease is not None and (facts.is_first_installation or lease.cidr.ip != host.ip):
                 conflict = read(lambda db: known_conflict(db, host, lease.cidr.ip, [host.mac], new.guests))
                 new = evolve(new, lease_conflict=conflict)
         return evolve(facts, new_node=new)
@@ -63,7 +64,7 @@ class NewNodeReader:
         known = record.only({guest.vmid for guest in survey.guests}).candidates
         left = (guest for guest in survey.guests if inherits and facts.is_this_host(guest.node))
         nodes = new.others.settings.values() if new.others is not None else ()
-        networks = {node.management for node in nodes}
+        networks = {node.management for node in nodes if node.management} or {"vmbr0"}
         found = FoundGuests(
             everyone=tuple(_seen_from(networks, guest, configs.get(vmid)) for vmid, guest in known.items()),
             # Only its configuration has the name of such a guest.
@@ -73,11 +74,6 @@ class NewNodeReader:
 
 
 def _seen_from(networks: Collection[str], guest: KnownGuest, config: GuestConfig | None) -> KnownGuest:
-    """Return the guest with its addresses outside the management `networks` as reported, and so uncertain.
-
-    It stays as it is unless the network of each node is known.
-    """
-    if config is None or not networks or "" in networks:
-        return guest
-    outside = config.addresses_outside(networks)
+    """Return the guest with its addresses outside the management `networks` as reported, and so uncertain."""
+    outside = config.addresses_outside(networks) if config is not None else frozenset()
     return evolve(guest, configured=guest.configured - outside, reported=guest.reported | outside)

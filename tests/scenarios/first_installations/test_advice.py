@@ -217,3 +217,28 @@ async def test_the_second_host_of_a_new_cluster_names_another_time(tmp_path):
         await site.finish(first)
         assert "clock of nuc1" in site.said
         assert "clock of nuc2 differs" in (await world.until_over(later))["detail"]
+
+
+async def test_a_guest_in_another_network_is_only_a_warning_if_the_nodes_use_no_bridge(tmp_path):
+    async with open_site(tmp_path, Draw()) as site:
+        for node in site.world.nodes.values():
+            (node.root / "etc/network/interfaces").write_text(
+                f"iface eno1 inet static\n\taddress {node.ip}/16\n\tgateway {ROUTER}\n"
+                "\niface vmbr0 inet manual\n\tbridge-ports enp2s0\n"
+            )
+        add_container(site.world, "bridge=vmbr0,tag=66")
+        await site.install()
+        assert site.result["outcome"] == "done"
+        assert "CT 140 (guest140) may have too" in site.said
+
+
+async def test_the_plan_after_a_failed_installation_names_the_conflict_of_its_lease(tmp_path):
+    async with open_site(tmp_path, Draw()) as site:
+        site.world.set_faults(corosync_fails=True)
+        await site.install()
+        site.world.set_faults(corosync_fails=False)
+        await site.world.power_off(site.machine)
+        add_container(site.world, "bridge=vmbr0")
+        await site.inspect()
+        plan = await site.world.call("POST", f"{site.path}/rebuild?dry_run=true", {})
+        assert "DHCP has given" in str(plan)

@@ -116,6 +116,14 @@ async def test_a_wrong_clock_is_set(fresh, ahead, synchronized, left):
     assert graph.exists() is (ahead <= left)
 
 
+async def test_a_failed_reset_of_the_graphs_is_no_fault_of_the_clock(fresh):
+    fresh.put("run/clock", str(NOON + 7200))
+    fresh.put("var/lib/rrdcached/db/pve-node-9.0/pve", "")
+    fresh.program("systemctl", '[ "$*" != "start rrdcached" ]')
+    assert "systemctl status rrdcached" in await set_clock(fresh.run, noon, may_go_back=True)
+    assert int(fresh.read("run/clock")) == NOON
+
+
 async def test_the_clock_of_provd_alone_turns_no_clock_back(fresh):
     fresh.put("run/clock", str(NOON + 7200))
     with pytest.raises(ProfileFailed, match="ahead"):

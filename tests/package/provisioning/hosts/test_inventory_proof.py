@@ -392,3 +392,20 @@ async def test_the_owner_says_that_a_post_with_200_only_creates(provd, service, 
     async with provd(create=ONLY_CREATES, **changes) as parts:
         assert await remove(parts, host) == "removed pve1 from the inventory"
     assert service.servers == {}
+
+
+async def test_a_put_over_an_entry_that_the_query_of_find_hides_has_not_created_it(provd, service):
+    service.id_field = "name"
+    service.add(name="pve1", status="planned")
+    find = BY_NAME | {"path": "/servers?name={hostname}&status=active", "id": "name"}
+    create = {
+        "method": "PUT",
+        "path": "/servers/{hostname}",
+        "body": BODY | {"status": "active"},
+        "id": "name",
+    }
+    async with provd(find=find, create=create) as parts:
+        host = await installed(parts)
+        assert await send(parts, host) == ""
+        assert "the entry pve1 of pve1 stays" in await remove(parts, host)
+    assert len(service.servers) == 1
