@@ -6,6 +6,8 @@ import trio
 from attrs import evolve, frozen
 
 from provd.baremetal.protection import runs_provd
+from provd.baremetal.pxe.loader_records import LoaderRecords
+from provd.baremetal.pxe.stalled_loaders import check_local_boot
 from provd.cluster.drain.plan import GuestPlan, plan_guests
 from provd.cluster.ok_to_stop import conditions
 from provd.cluster.ok_to_stop.facts import Purpose, StopRequest
@@ -76,6 +78,7 @@ class NodeChecks:
 
     preflight: Preflight
     pending: PendingUpdates
+    loader_records: LoaderRecords
 
     async def update(self, host_id: HostId, choice: GuestConsent, *, restart: bool) -> CheckedNode:
         """Check whether the node can be updated, and say whether it will reboot.
@@ -229,7 +232,7 @@ class NodeChecks:
         added to the advice of each check that blocks.
         """
         stop_request = checked.restart(is_updated=is_updated)
-        boot = list[Check]()
+        boot = list(filter(None, [check_local_boot(self.loader_records, checked.facts.host)]))
 
         async def check_boot() -> None:
             kernel = checked.updates.next_kernel if checked.unpins else ""

@@ -38,7 +38,7 @@ class UpdateParts:
         app_state = core.app_state
         connection = proxmox.connection
         pending = PendingUpdates(app_state, proxmox.admin, connection)
-        checks = NodeChecks(provisioning.preflight, pending)
+        checks = NodeChecks(provisioning.preflight, pending, baremetal.loader_records)
         engine.services.add(checks)
         updates = UpdateStarter(checks, engine.operations)
         restarts = RestartStarter(checks, engine.operations)

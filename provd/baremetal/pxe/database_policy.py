@@ -8,14 +8,14 @@ from provd.baremetal.pxe.boot_policy import Policy
 from provd.baremetal.pxe.dhcp.probe import PROBE_MAC
 from provd.baremetal.pxe.ipxe.loaders import Loaders
 from provd.baremetal.pxe.loader_records import LoaderRecords
+from provd.baremetal.pxe.stalled_loaders import is_offered_anything
 from provd.config.provisioning import Unknown
 from provd.domain.baremetal.boot_loaders import SHIM
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import StoreUnavailable
 from provd.domain.hosts import Discovery, Host, Mac
-from provd.domain.lifecycle import Boots, State
-from provd.domain.operations import Kind
-from provd.store import hosts, operations
+from provd.domain.lifecycle import Boots
+from provd.store import hosts
 from provd.store.baremetal import inspections
 from provd.store.host_changes import AppState
 from provd.system.rate_limit import RateLimit
@@ -59,14 +59,8 @@ class HostBootPolicy:
         )
 
     def _hangs(self, host: Host) -> bool:
-        """Whether the host is to boot from its disk, after an attempt that has stalled in a loader."""
-        record = self._records.of(host)
-        if not set(record.used) & set(record.stalled) or self._app_state.boots(host) is not Boots.LOCAL_DISK:
-            return False
-        return any(
-            last.kind is Kind.REHEARSAL or (host.state is State.FAILED and not last.active)
-            for last in self._app_state.store.read(lambda db: operations.latest(db, 1, host_id=host.id))
-        )
+        """Whether the host is to boot from its disk, and no loader has worked since one has stalled."""
+        return self._records.of(host).has_stalled and not is_offered_anything(self._app_state, host)
 
     def _loader(self, host: Host, *, by_http: bool) -> str | None:
         """Return the file name of the host's boot loader, or None for the default of its architecture."""

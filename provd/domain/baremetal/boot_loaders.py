@@ -36,6 +36,11 @@ class LoaderRecord:
         """The loaders of the last boot in words. Empty if it got none from provd, as with iPXE in a ROM."""
         return ", then ".join("shim and GRUB" if name == SHIM else f"iPXE ({name})" for name in self.used)
 
+    @property
+    def has_stalled(self) -> bool:
+        """Whether the last boot that got a loader has fetched no boot script with it."""
+        return not set(self.used).isdisjoint(self.stalled)
+
     def with_secure_boot(self, is_on: bool) -> Self:
         """Return the record with the present state of Secure Boot. A change clears the stalls."""
         has_changed = self.secure_boot not in (None, is_on)

@@ -1,6 +1,7 @@
 """Which boot loader a UEFI machine gets, boot after boot."""
 
 from datetime import timedelta
+from unittest.mock import Mock
 
 import pytest
 from attrs import evolve
@@ -13,7 +14,7 @@ from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import HostOptions
 from provd.domain.lifecycle import State
 from provd.store import hosts
-from provd.store.baremetal import hardware
+from provd.store.baremetal import boot_once, hardware, inspections, wipes
 from provd.store.database import now
 
 SNP = "snponly.efi"
@@ -156,15 +157,29 @@ async def test_the_installation_of_another_machine_does_not_count(machine, store
     assert machine.records.of(machine.host).secure_boot is None
 
 
-@pytest.mark.parametrize(("kind", "state"), [("rebuild", State.FAILED), ("rehearsal", State.READY)])
+@pytest.mark.parametrize("state", [State.FAILED, State.READY, State.REGISTERED])
 @pytest.mark.parametrize("hangs", [[], [SNP]])
-async def test_no_loader_keeps_a_machine_from_its_disk_after_a_stall(machine, store, kind, state, hangs):
-    ended = """INSERT INTO operations (host_id, hostname, kind, started_by, started_at, outcome, finished_at)
-               SELECT id, hostname, ?, 'a test', state_since, 'failed', state_since FROM hosts"""
-    store.read(lambda db: db.execute(ended, (kind,)))
+async def test_no_loader_keeps_a_machine_from_its_disk_after_a_stall(machine, store, state, hangs):
     policy = policy_of(store, records=machine.records)
     machine.boot(hangs=hangs)
     assert not policy.policy(MAC).hangs
     machine.set_state(state)
-    store.read(lambda db: hosts.disarm(db, machine.host.id))
     assert policy.policy(MAC).hangs is bool(hangs)
+
+    machine.set_state(State.PXE_READY)
+    assert not policy.policy(MAC).hangs
+    machine.boot()
+    machine.set_state(state)
+    assert not policy.policy(MAC).hangs
+
+
+@pytest.mark.parametrize("records", [inspections, wipes, boot_once])
+@pytest.mark.parametrize("is_offered", [True, False])
+async def test_a_task_gets_a_loader_after_a_stall(machine, store, monkeypatch, records, is_offered):
+    machine.boot(hangs=[SNP])
+    machine.set_state(State.READY)
+    running = """INSERT INTO operations (host_id, hostname, kind, started_by, started_at)
+                 SELECT id, hostname, 'wipe', 'a test', state_since FROM hosts"""
+    store.read(lambda db: db.execute(running))
+    monkeypatch.setattr(records, "find", lambda *_: Mock(is_offered=lambda _: is_offered))
+    assert policy_of(store, records=machine.records).policy(MAC).hangs is not is_offered
