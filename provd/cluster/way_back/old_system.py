@@ -1,12 +1,13 @@
 """Reads the old system of a node over SSH, and holds its guests back."""
 
+from contextlib import suppress
 from importlib.resources import files
 from typing import Literal
 
 from attrs import frozen
 
 from provd.domain.cluster.way_back import WayBack
-from provd.domain.errors import ClusterFailed
+from provd.domain.errors import ClusterFailed, HostKeyMismatch
 from provd.host_os.apt.replies import named_facts
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.ssh.shell import shell
@@ -54,3 +55,11 @@ async def probe(admin: ClusterAdmin, node: str) -> System | None:
         return System.parse(await admin.ask(node, command(), seconds=PROBE_SECONDS))
     except ClusterFailed:
         return None
+
+
+async def answers(admin: ClusterAdmin, record: WayBack) -> bool:
+    """Whether the system of this way back answers now."""
+    with suppress(HostKeyMismatch):
+        system = await probe(admin, record.node)
+        return system is not None and system.is_same(record)
+    return False

@@ -78,6 +78,8 @@ class RecoveryFacts:
     cannot_return: Collection[int] = ()
     has_unfinished_steps: bool = False
     can_repair: bool = False
+    is_old_system_waiting: bool = False
+    """Its old system answers after a failed rebuild, and is not back in the cluster."""
 
     @property
     def open_tasks(self) -> list[GuestTask]:
@@ -134,6 +136,11 @@ def failed_step(facts: RecoveryFacts) -> Operation | None:
 
 
 def _while_down(facts: RecoveryFacts) -> Iterator[NextStep]:
+    if facts.is_old_system_waiting and facts.can_repair and facts.presence is not NodePresence.UNLISTED:
+        message = (
+            f"{facts.name} runs its old system. To bring that back, run `provd host repair {facts.name}`."
+        )
+        yield NextStep(StepName.REPAIR, message)
     if facts.presence is NodePresence.SILENT and facts.has_other_nodes:
         message = (
             "No node answers. "

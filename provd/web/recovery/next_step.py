@@ -6,6 +6,7 @@ from typing import TypedDict
 from attrs import evolve
 from quart import Blueprint
 
+from provd.cluster.way_back import old_system
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.hosts import HostId
 from provd.domain.recovery.rescue import RescueRequest, Verdict
@@ -19,6 +20,7 @@ from provd.recovery.next_step.decide import (
     next_step,
 )
 from provd.status.recovery import recovery_facts
+from provd.store.cluster import way_back
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import OperationView, operation_view
 from provd.web.recovery.failback import ReturnView, plan_failback
@@ -64,6 +66,9 @@ async def _check(parts: Parts, host_id: HostId, request: NextStepRequest) -> Nex
     if not next_step(facts, request).is_begun:
         await parts.monitoring.node_watch.check_everything()
         facts = recovery_facts(parts, parts.app_state.host(host_id))
+        record = parts.store.read(lambda db: way_back.of(db, host_id))
+        if record is not None and not record.is_back:
+            facts = evolve(facts, is_old_system_waiting=await old_system.answers(parts.proxmox.admin, record))
     found = next_step(facts, request)
     if found.step is StepName.RESCUE:
         plan = await parts.recovery.rescues.plan(host_id, RescueRequest())
