@@ -13,6 +13,9 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import REBUILD_STATES, State
 from provd.domain.provisioning.restore import Restore
 
+BY_PROVD = "provd"
+"""`started_by` of the repairs that provd starts by itself."""
+
 
 class Kind(StrEnum):
     REBUILD = "rebuild"

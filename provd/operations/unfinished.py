@@ -39,7 +39,7 @@ def mark_steps_unfinished(db: Db, host_id: HostId, rows: Iterable[StepRow]) -> N
 def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: str) -> None:
     """Remove an unfinished step that an operator has resolved or accepts, and log that.
 
-    Raises `Conflict` if the host is busy, and `NotFound` if it has no such step.
+    Raises `Conflict` if the host is busy or its old system is disabled, and `NotFound` without such a step.
     """
     host = hosts.get(change.db, host_id)
     busy = operations.busy(change.db, host)
@@ -52,6 +52,10 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
             f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(messages) or 'none'}"
         )
     record = way_back.of(change.db, host_id)
+    if step == unfinished_steps.RELEASE_GUESTS:
+        raise Conflict(
+            f"provd has not seen the hold on the guests of {host.hostname} gone.", advice=[messages[step]]
+        )
     if step == unfinished_steps.RETURN_OLD_SYSTEM and record is not None and record.is_disabled:
         raise Conflict(
             f"The old system of {host.hostname} is still disabled.",

@@ -17,7 +17,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import Conflict, NotFound, Reason
 from provd.domain.hosts import Host, HostId, Mac, OperationId
 from provd.domain.lifecycle import ALL_STATES, State
-from provd.domain.operations import UNEXPLAINED, Kind, Operation, Outcome
+from provd.domain.operations import BY_PROVD, UNEXPLAINED, Kind, Operation, Outcome
 from provd.store import hosts
 from provd.store.database import ROWS_KNOWN, Db, parse_timestamp, timestamp
 from provd.store.rows import from_row
@@ -189,6 +189,22 @@ def latest(db: Db, limit: int, *, host_id: HostId | None = None) -> list[Operati
         rows = db.execute(f"{_OPERATION} ORDER BY id DESC LIMIT ?", (limit,))
     else:
         rows = db.execute(f"{_OPERATION} WHERE host_id = ? ORDER BY id DESC LIMIT ?", (host_id, limit))
+    return [_operation_from_row(row) for row in rows]
+
+
+def latest_that_count(db: Db, limit: int, host_id: HostId) -> list[Operation]:
+    """Return a host's latest operations like `latest`, without those of the owner that never reached it.
+
+    A repair or a profile that has ended before its login has changed nothing.
+    """
+    rows = db.execute(
+        f"""{_OPERATION} WHERE host_id = ?
+               AND NOT (kind IN ('repair', 'profile') AND outcome IS NOT NULL AND started_by != ? AND EXISTS
+                        (SELECT 1 FROM steps WHERE operation_id = operations.id AND name = 'log_in'
+                                               AND steps.outcome IS NOT 'done'))
+             ORDER BY id DESC LIMIT ?""",
+        (host_id, BY_PROVD, limit),
+    )
     return [_operation_from_row(row) for row in rows]
 
 

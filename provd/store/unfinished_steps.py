@@ -22,6 +22,7 @@ ARM_HA = "arm_ha"
 START_GUESTS = "start_guests"
 MATCH_VERSIONS = "match_versions"
 RETURN_OLD_SYSTEM = "return_old_system"
+RELEASE_GUESTS = "release_guests"
 _REPLICATION_PREFIX = "replication_"
 
 _GUEST_MESSAGES = {

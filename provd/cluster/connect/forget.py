@@ -1,10 +1,11 @@
 """Removes what provd has stored about a cluster that it no longer manages."""
 
 from provd.cluster.old_volumes.undo_advice import by_hand
+from provd.cluster.undo_advice import commands_by_hand
 from provd.domain.errors import Conflict
 from provd.domain.text.wording import capitalized, listed
 from provd.domain.updates.schedule import RunResult
-from provd.store import operations
+from provd.store import hosts, operations
 from provd.store.admin import accounts
 from provd.store.cluster import (
     created_cluster,
@@ -56,4 +57,6 @@ def not_undone(db: Db) -> list[str]:
     for vmid, options in temporary_options.by_guest(db).items():
         guest = capitalized(known_guests.label(db, vmid))
         sentences.append(f"{guest} may still have {listed(list(map(str, options)))}. Undo that there")
+    for host in hosts.everyone(db):
+        sentences += commands_by_hand(db, host)
     return sentences

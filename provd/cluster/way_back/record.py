@@ -46,7 +46,13 @@ async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | 
         return evolve(earlier, operation_id=context.operation.id, online=online, obstacle=obstacle)
     if (entry := cluster.node(node)) is None or not (entry.online or await _runs_disabled(context)):
         return None
-    record = WayBack(operation_id=context.operation.id, node=node, is_only_node=is_only_node, online=online)
+    record = WayBack(
+        operation_id=context.operation.id,
+        node=node,
+        is_only_node=is_only_node,
+        has_qdevice=bool(cluster.qdevice_votes),
+        online=online,
+    )
     with suppress(ClusterFailed):  # The operator may have overridden that they cannot be read.
         guests = await admin.guests(context.password, avoid=context.avoided_node)
         running = {guest.vmid for guest in guests if guest.node == node and guest.status == "running"}

@@ -16,7 +16,7 @@ _ENABLE_SERVICES = (
     "mv /etc/corosync/authkey.disarmed-by-provd /etc/corosync/authkey && "
     "systemctl enable --now corosync pve-ha-crm pve-ha-lrm"
 )
-_RELEASE_GUESTS = "rm /etc/systemd/system/pve-guests.service.d/provd-rebuild.conf"
+RELEASE_GUESTS = "rm -f /etc/systemd/system/pve-guests.service.d/provd-rebuild.conf"
 
 
 @frozen(kw_only=True)
@@ -33,6 +33,7 @@ class WayBack:
     """The rebuild."""
     node: str
     is_only_node: bool = False
+    has_qdevice: bool = False
     online: tuple[str, ...] = ()
     """The other nodes that were online when the node passed its gate."""
     workload: Workload | None = None
@@ -56,8 +57,6 @@ class WayBack:
     """Why only the owner may bring the old system back, as a clause."""
     delay: str = ""
     """Why provd cannot bring it back for now, as a clause."""
-    repairs: int = 0
-    """How many repairs provd has started by itself."""
     is_back: bool = False
 
     def is_watched(self, at: datetime) -> bool:
@@ -86,6 +85,20 @@ class WayBack:
         )
 
 
+def hold_message(hostname: str) -> str:
+    """Return the text of the unfinished step for a hold on the guests that has outlasted the way back."""
+    return (
+        f"If {hostname} still has its old system, that starts no guest at boot. A new installation ends this "
+        "hold. To keep that system, start it, mark the host as ready, and run "
+        f"`provd host repair {hostname}`."
+    )
+
+
+def enable_command(*, has_qdevice: bool) -> str:
+    """Return the command for a node's console that enables its cluster services again."""
+    return _ENABLE_SERVICES + (" && systemctl start corosync-qdevice" if has_qdevice else "")
+
+
 def console_advice(
     node: str, *, is_only_node: bool, dependent_node: str = "", votes: int = 1, has_qdevice: bool = False
 ) -> str:
@@ -96,9 +109,8 @@ def console_advice(
     first = f"If the boot fails while provd is down, start {node} from its disk, and run at its console:"
     last = "Cancel the rebuild before you reboot it again."
     if is_only_node:
-        return f"{first} `{_RELEASE_GUESTS}`, and for each guest `qm start ID` or `pct start ID`. {last}"
-    qdevice = " && systemctl start corosync-qdevice" if has_qdevice else ""
-    advice = f"{first} `{_ENABLE_SERVICES}{qdevice}`. {last}"
+        return f"{first} `{RELEASE_GUESTS}`, and for each guest `qm start ID` or `pct start ID`. {last}"
+    advice = f"{first} `{enable_command(has_qdevice=has_qdevice)}`. {last}"
     if dependent_node:
         advice += (
             f" If {dependent_node} reboots without {node}, it has no quorum and starts no guest until "

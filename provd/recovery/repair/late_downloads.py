@@ -9,7 +9,7 @@ from provd.cluster.infrastructure_guests import uplink
 from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host
-from provd.domain.operations import Kind
+from provd.domain.operations import BY_PROVD, Kind
 from provd.operations.runner import Operations
 from provd.provisioning.rebuild.steps import offline_install
 from provd.proxmox.admin import ClusterAdmin
@@ -57,7 +57,7 @@ class LateDownloads:
         ask = partial(self.admin.ask, spelled.get(name, name), seconds=uplink.REPOSITORY_SECONDS)
         if await uplink.reaches_repository(ask):
             options = RepairOptions(only=offline_install.NEED_PACKAGES)
-            await self.operations.start_on(partial(_end_wait, name), Kind.REPAIR, "provd", options)
+            await self.operations.start_on(partial(_end_wait, name), Kind.REPAIR, BY_PROVD, options)
 
 
 def _waiting(db: Db) -> list[str]:

@@ -3,6 +3,7 @@
 It keeps the quorum meanwhile, and then starts a repair, unless something else has changed.
 """
 
+from collections.abc import Sequence
 from contextlib import suppress
 from datetime import timedelta
 from functools import partial
@@ -24,7 +25,7 @@ from provd.domain.background_jobs import BackgroundJob
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import ClusterFailed, Conflict, HostKeyMismatch
 from provd.domain.hosts import Host, HostId
-from provd.domain.operations import Kind, Operation, Outcome
+from provd.domain.operations import BY_PROVD, Kind, Operation, Outcome
 from provd.host_os.apt.run import update_progress
 from provd.operations.context import Context, Services
 from provd.operations.registry import Registry
@@ -80,8 +81,8 @@ class OldSystems:
         read = self.services.store.read
         host = read(lambda db: hosts.named(db, name))
         record, last = read(lambda db: (way_back.of(db, host.id), _last_operation(db, host.id)))
-        if unfinished := read(lambda db: _left_by_rehearsal(db, host.id)):
-            await self._after_rehearsal(self.services.context(last), unfinished)
+        if (rehearsal := read(lambda db: _open_rehearsal(db, host.id))) is not None:
+            await self._after_rehearsal(self.services.context(rehearsal), last)
         elif record is not None and (last.id == record.operation_id or not last.active):
             context = self.services.context(read(lambda db: operations.get(db, record.operation_id)))
             is_online = record.is_only_node or record.is_back or await _keep_quorum(context, record)
@@ -92,12 +93,13 @@ class OldSystems:
             elif last.paused:
                 await _report_if_held(context, record)
 
-    async def _after_rehearsal(self, context: Context, unfinished: frozenset[str]) -> None:
+    async def _after_rehearsal(self, context: Context, last: Operation) -> None:
         before = update_progress(context).before_restart
         with suppress(HostKeyMismatch):
             system = await old_system.probe(self.services.admin, context.node)
             if system is not None and before is not None and system.boot_id != before.boot_id:
-                await self._repair(context, context.operation, unfinished)
+                unfinished = context.store.read(partial(_left_by_rehearsal, host_id=context.host_id))
+                await self._repair(context, last, unfinished)
 
     async def _after_rebuild(
         self, context: Context, record: WayBack, last: Operation, *, is_online: bool
@@ -138,11 +140,10 @@ class OldSystems:
         def begin(change: Change) -> Host:
             if _last_operation(change.db, context.host_id).id != last.id:
                 raise Conflict(f"another operation has begun on {context.node}")
-            if (record := way_back.of(change.db, context.host_id)) is not None:
-                way_back.update(change.db, context.host_id, repairs=record.repairs + 1, delay="")
+            way_back.update(change.db, context.host_id, delay="")
             return hosts.get(change.db, context.host_id)
 
-        await self.operations.start_on(begin, Kind.REPAIR, "provd", RepairOptions(only=only))
+        await self.operations.start_on(begin, Kind.REPAIR, BY_PROVD, RepairOptions(only=only))
 
 
 async def _keep_quorum(context: Context, record: WayBack) -> bool:
@@ -214,29 +215,37 @@ async def _tell_owner(context: Context, **reason: str) -> None:
 
 
 def _last_operation(db: Db, host_id: HostId) -> Operation:
-    [last] = operations.latest(db, 1, host_id=host_id)
+    [last] = operations.latest_that_count(db, 1, host_id)
     return last
 
 
+def _allow_repair(later: Sequence[Operation]) -> bool:
+    """Whether the operations since a rebuild or rehearsal are at most a few failed repairs of provd."""
+    return len(later) < MOST_REPAIRS and all(
+        operation.started_by == BY_PROVD and operation.outcome is Outcome.FAILED for operation in later
+    )
+
+
 def _later_operation(host_id: HostId, record: WayBack, db: Db) -> str:
-    """Return a clause about an operation since the rebuild, except for a few failed repairs of provd."""
-    recent = operations.latest(db, MOST_REPAIRS + 1, host_id=host_id)
+    """Return a clause about an operation since the rebuild that ends the automatic return, or ""."""
+    recent = operations.latest_that_count(db, MOST_REPAIRS, host_id)
     later = [operation for operation in recent if operation.id > record.operation_id]
-    have_failed = all(operation.outcome is Outcome.FAILED for operation in later)
-    if not later or (have_failed and len(later) == record.repairs < MOST_REPAIRS):
-        return ""
-    return f"{later[0].noun} {later[0].id} has come after its rebuild"
+    return "" if _allow_repair(later) else f"{later[0].noun} {later[0].id} has come after its rebuild"
+
+
+def _open_rehearsal(db: Db, host_id: HostId) -> Operation | None:
+    """Return the rehearsal that has ended while its node was away, if provd may still finish its steps."""
+    recent = operations.latest_that_count(db, MOST_REPAIRS, host_id)
+    rehearsal = next((operation for operation in recent if operation.kind is Kind.REHEARSAL), None)
+    if rehearsal is None or rehearsal.active or not _allow_repair(recent[: recent.index(rehearsal)]):
+        return None
+    has_rebooted = pending.progress(db, rehearsal.id).before_restart is not None
+    was_away = reboot.WAIT_FOR_BOOT.name in {row.name for row in steps.not_done(db, rehearsal.id)}
+    return rehearsal if has_rebooted and was_away and _left_by_rehearsal(db, host_id) else None
 
 
 def _left_by_rehearsal(db: Db, host_id: HostId) -> frozenset[str]:
-    """Return the unfinished steps of a rehearsal that has ended while its node was away."""
-    if not (latest := operations.latest(db, 1, host_id=host_id)):
-        return frozenset()
-    last = latest[0]
-    if last.kind is not Kind.REHEARSAL or last.active or pending.progress(db, last.id).before_restart is None:
-        return frozenset()
-    if reboot.WAIT_FOR_BOOT.name not in {row.name for row in steps.not_done(db, last.id)}:
-        return frozenset()
+    """Return those of the host's unfinished steps that the end of a rehearsal would have resolved."""
     own = _AFTER_REBOOT if maintenance.is_on(db, host_id) else _AFTER_DRAIN
     return own & unfinished_steps.steps(db, host_id)
 
@@ -255,5 +264,5 @@ def waiting_hosts(db: Db) -> list[str]:
     return [
         hosts.get(db, host_id).hostname
         for host_id in unfinished_steps.hosts(db)
-        if _is_left_by_rebuild(db, host_id) or _left_by_rehearsal(db, host_id)
+        if _is_left_by_rebuild(db, host_id) or _open_rehearsal(db, host_id)
     ]

@@ -29,7 +29,8 @@ from provd.provisioning.rebuild.steps.start_servers import needing_uplink
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 from provd.proxmox.access import ClusterAccess
 from provd.recovery.repair.options import ProfileOptions, RepairOptions
-from provd.recovery.repair.way_back import CATCH_UP, MARK_READY, RETURN_OLD_SYSTEM
+from provd.recovery.repair.quorum import WAIT_FOR_QUORUM
+from provd.recovery.repair.way_back import CATCH_UP, MARK_READY, RELEASE_GUESTS, RETURN_OLD_SYSTEM
 from provd.recovery.replace import steps as replace_steps
 from provd.store import unfinished_steps
 from provd.store.cluster import way_back
@@ -41,6 +42,7 @@ SET_UP = (set_up.NETWORK, set_up.DATA_DISKS, set_up.PROFILE)
 
 REPAIRS = (
     RETURN_OLD_SYSTEM,
+    RELEASE_GUESTS,
     replace_steps.RENEW_KEY,
     replace_steps.REVOKE_KEYS,
     replace_steps.SHARE_KEY,
@@ -62,6 +64,7 @@ REPAIRS = (
     restore.SERVICES,
     restore.COMPARE,
     autostart.START_GUESTS,
+    WAIT_FOR_QUORUM,
     shutdown.START_AGAIN,
     fencing.ARM_HA,
     steps.END_NOOUT,
@@ -84,6 +87,12 @@ _CHANGE_THE_BOOT = (restore.PACKAGES, restore.FILES, set_up.PROFILE, match_versi
 
 _CAUSES: Mapping[str, Sequence[Step]] = {
     **{step.name: start_servers.STEPS for step in start_servers.STEPS},
+    WAIT_FOR_QUORUM.name: (
+        shutdown.START_AGAIN,
+        fencing.ARM_HA,
+        replication.RESUME_REPLICATION,
+        shutdown.RETURN_TO_HA,
+    ),
     verify.VERIFY_NODE.name: (guests.END_MAINTENANCE, guests.RETURN_GUESTS),
     set_up.CHECK_RESTART.name: (set_up.CHECK_RESTART, *_CHANGE_THE_BOOT),
 }

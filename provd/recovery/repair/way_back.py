@@ -1,4 +1,4 @@
-"""The steps of a repair that bring back the old system of a node whose rebuild sent no answer file."""
+"""The steps of a repair that bring back the old system of a node after a failed rebuild."""
 
 from contextlib import suppress
 from functools import partial
@@ -12,9 +12,16 @@ from provd.cluster.guests.autostart import START_SECONDS
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.replication import steps as replication
 from provd.cluster.way_back import old_system
-from provd.cluster.way_back.enable import POLL_SECONDS, enable, is_about_to_reboot, record_return
+from provd.cluster.way_back.enable import (
+    POLL_SECONDS,
+    enable,
+    is_about_to_reboot,
+    may_have_quorum_alone,
+    record_return,
+)
 from provd.cluster.way_back.old_system import System
 from provd.cluster.way_back.record import other_node, update, what_changed
+from provd.domain.activity import Event
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import ClusterFailed
 from provd.domain.lifecycle import Fact, State
@@ -23,7 +30,7 @@ from provd.operations.step import Situation, Step
 from provd.recovery.repair.options import RepairOptions
 from provd.recovery.replace.corosync_key import catch_up
 from provd.store import hosts, unfinished_steps
-from provd.store.cluster import departures, way_back
+from provd.store.cluster import way_back
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
 
@@ -100,9 +107,7 @@ async def _enable_alone(
 
     Raises `ClusterFailed` in any case, because the rest of the repair needs quorum.
     """
-    departure = context.store.read(lambda db: departures.of(db, record.operation_id))
-    if departure is None or departure.votes > 1 or not system.is_same(record):
-        # With several votes it can have quorum alone, beside a node whose votes provd has lowered.
+    if may_have_quorum_alone(context, record) or not system.is_same(record):
         raise ClusterFailed(
             f"No other node answers: {silence}",
             advice=[
@@ -116,6 +121,12 @@ async def _enable_alone(
         f"{context.node} runs its cluster services again, but no other node answers: {silence}",
         advice=[f"Start that node, or run `provd host recover` for it. Then repair {context.node} again."],
     )
+
+
+async def _release_guests(context: Context) -> None:
+    """End the hold on the guests of an only node, and start none. Raises `ClusterFailed`."""
+    System.parse(await context.ask(old_system.command("release")))
+    await context.report(Event.CLUSTER_SERVICES_ENABLED, f"{context.node} starts its guests at boot again")
 
 
 async def _mark_ready(context: Context) -> None:
@@ -146,6 +157,9 @@ MARK_READY = Step(
     title="Mark it as ready",
     do=_mark_ready,
     when=lambda situation: _is_by_owner(situation) and situation.has_failed_early,
+)
+RELEASE_GUESTS = Step(
+    name=unfinished_steps.RELEASE_GUESTS, title="Let it start its guests at boot again", do=_release_guests
 )
 RETURN_OLD_SYSTEM = Step(
     name=unfinished_steps.RETURN_OLD_SYSTEM, title="Bring its old system back", do=_return

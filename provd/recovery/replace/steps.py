@@ -211,7 +211,8 @@ def _put_back(context: Context, former: FormerHost, change: Change) -> None:
             replace_hardware(change, host_id, system.hardware)
     if (pinned := config_backup.pinned(db, host_id)) is not None:
         config_backup.set_facts(db, pinned.id, evolve(pinned.facts, cards=former.cards))
-    for step in unfinished_steps.steps(db, host_id) - set(former.unfinished):
+    # The hold on the guests is older than this replacement, which has only ended the way back.
+    for step in unfinished_steps.steps(db, host_id) - {*former.unfinished, unfinished_steps.RELEASE_GUESTS}:
         if not unfinished_steps.is_paused_replication(step):  # The background job has added it meanwhile.
             unfinished_steps.resolve(db, host_id, step)
     message = f"{context.node} has its former machine ({former.mac}), disks and power drivers again"

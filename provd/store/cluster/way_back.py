@@ -4,12 +4,15 @@ from typing import Any
 
 from attrs import evolve
 
-from provd.domain.cluster.way_back import WayBack
+from provd.domain.cluster.way_back import WayBack, hold_message
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import Fact, State
 from provd.store import unfinished_steps
 from provd.store.database import Db
 from provd.store.json_columns import from_plain_json, to_plain_json
+
+_END_THE_HOLD = (Fact.INSTALL_REPORTED, Fact.PHONED_HOME, Fact.JOIN_STARTED, Fact.COMPLETED, Fact.ERASED)
+"""The facts which show that the old system is replaced or erased."""
 
 
 def everyone(db: Db) -> dict[HostId, WayBack]:
@@ -59,7 +62,16 @@ def forget(db: Db, host_id: HostId) -> None:
 
 
 def follow(db: Db, host_id: HostId, fact: Fact) -> None:
-    """Forget the record if this fact ends the old system, or begins a new attempt after its return."""
-    is_gone = fact in (Fact.ANSWER_SENT, Fact.TAKEN_OVER, Fact.ERASED)
-    if is_gone or (fact is Fact.REBUILD_STARTED and is_back(db, host_id)):
+    """Forget the record if this fact ends the way back, or begins a new attempt after the return.
+
+    The old system can survive that, so the hold on the guests of an only node stays listed until it is gone.
+    """
+    record = of(db, host_id)
+    is_over = fact in (Fact.ANSWER_SENT, Fact.TAKEN_OVER, Fact.ERASED)
+    if record is not None and (is_over or (fact is Fact.REBUILD_STARTED and record.is_back)):
         forget(db, host_id)
+        if record.is_only_node and not record.is_back:
+            message = hold_message(record.node.lower())
+            unfinished_steps.put(db, host_id, unfinished_steps.RELEASE_GUESTS, message)
+    if fact in _END_THE_HOLD:
+        unfinished_steps.resolve(db, host_id, unfinished_steps.RELEASE_GUESTS)

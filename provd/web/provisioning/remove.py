@@ -6,9 +6,11 @@ from typing import TypedDict
 from attrs import frozen
 from quart import Blueprint, Response
 
+from provd.cluster.undo_advice import commands_by_hand
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Guests, Kind
+from provd.domain.steps import UnfinishedStep
 from provd.domain.text.secrets import Secret
 from provd.parts import Parts
 from provd.provisioning.wipe.disks import check_idle_and_unprotected
@@ -73,8 +75,11 @@ def blueprint(parts: Parts) -> Blueprint:
     return routes
 
 
-def removal_warnings(parts: Parts, host: Host) -> list[str]:
-    """Return a sentence for each thing that provd deletes or stops tracking when the host is removed."""
+def removal_warnings(parts: Parts, host: Host, *, stays: bool = True) -> list[str]:
+    """Return a sentence for each thing that provd deletes or stops tracking when the host is removed.
+
+    They include the commands that undo provd's changes. `stays`: the node is not removed from its cluster.
+    """
     saved = config_backups_view(parts, host)
     read = parts.store.read
     name = host.hostname
@@ -89,7 +94,9 @@ def removal_warnings(parts: Parts, host: Host) -> list[str]:
     if read(lambda db: maintenance.is_on(db, host.id)):
         sentences.append(f"{name} is in maintenance. provd does not end that, and brings no guest back.")
     if steps := read(lambda db: unfinished_steps.of(db, host.id)):
-        sentences.append(f"provd forgets its unfinished steps: {' '.join(step.message for step in steps)}")
+        sentences.append(f"provd forgets its unfinished steps: {' '.join(map(_as_left, steps))}")
+        commands = read(lambda db: list(commands_by_hand(db, host, stays=stays)))
+        sentences += [f"{sentence}." for sentence in commands]
     if waiting := ", ".join(str(task.vmid) for task in read(lambda db: guest_orders.of(db, host.id))):
         sentences.append(f"provd forgets that these guests need attention: {waiting}.")
     if host.id in read(failback.hosts):
@@ -97,6 +104,13 @@ def removal_warnings(parts: Parts, host: Host) -> list[str]:
             "provd forgets its rescued guests, and no longer protects their old volumes on its disks."
         )
     return sentences
+
+
+def _as_left(unfinished: UnfinishedStep) -> str:
+    """Return the message of an unfinished step, without the promises that end with the removal."""
+    if unfinished.step in (unfinished_steps.RETURN_OLD_SYSTEM, unfinished_steps.RELEASE_GUESTS):
+        return "Its old system starts no guest, and provd no longer brings it back."
+    return unfinished.message
 
 
 def ends_replacement(parts: Parts, host: Host) -> bool:
@@ -124,7 +138,7 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
         remaining=[],
         spare_votes=None,
         steps=[],
-        forgets=removal_warnings(parts, host),
+        forgets=removal_warnings(parts, host, stays=request.keep),
         ends_replacement=ends_replacement(parts, host),
     )
     if request.keep:

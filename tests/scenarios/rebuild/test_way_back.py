@@ -172,9 +172,10 @@ async def test_after_a_later_operation_only_a_repair_brings_the_old_system_back(
         await node.cancel(operation := await hanging(node))
         refusal = await node.world.call("POST", f"{HOST}/rebuild", {}, expect=409)
         assert "way back" in [check["name"] for check in refusal["checks"]]
-        await node.cancel(await node.world.call("POST", f"{HOST}/repair", expect=202))
+        rescue = await node.world.call("POST", f"{HOST}/rescue", {"old_system_is_off": True}, expect=202)
+        await node.cancel(rescue)
         await node.press_reset()
-        await node.world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS)
+        await node.world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS, "has come after its rebuild")
         await node.until(Phase.IDLE)
         assert (await node.repair())["outcome"] == "done"
         await node.assert_unchanged()

@@ -186,8 +186,8 @@ FOR_NEW_SYSTEM = frozenset({"add_storage"})
 FOR_FINAL_BACKUPS = frozenset({"bring_back_guests", "return_to_ha"})
 FOR_ONLY_NODE = frozenset({"save_cluster", "restart_only_node"})
 """`test_only_node_advice.py` breaks the rebuild of a single node."""
-FOR_OLD_SYSTEM = frozenset({"catch_up_old_system", "return_old_system", "mark_ready"})
-"""`test_way_back.py` breaks the return of an old system."""
+FOR_OLD_SYSTEM = frozenset({"catch_up_old_system", "return_old_system", "release_guests", "mark_ready"})
+"""`test_way_back.py` and `test_undone_changes.py` have the return of an old system."""
 FOR_MANUAL_INSTALL = frozenset(
     step.name
     for step in (
@@ -314,7 +314,9 @@ class Repair(Rebuild):
 
     async def prepare(self):
         if not await self.unfinished():
-            for name in {step.name for step in REPAIRS} - FOR_OLD_SYSTEM - {"verify_member"}:
+            for name in (
+                {step.name for step in REPAIRS} - FOR_OLD_SYSTEM - {"wait_for_quorum", "verify_member"}
+            ):
                 self.break_step(name, "incomplete")
             await self.rebuild()
             await self.wait()
