@@ -8,7 +8,9 @@ from attrs import evolve
 
 from provd.admin.self_backup.alerts import backup_alerts
 from provd.baremetal.pxe.dhcp import reservation
+from provd.baremetal.pxe.stalled_loaders import check_local_boot
 from provd.domain.checks import Check, Result, warning
+from provd.domain.cluster.way_back import hold_message
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind, Outcome
 from provd.domain.text.wording import listed
@@ -17,6 +19,7 @@ from provd.monitoring.health.alerts import CHECK_PROVD, Action, Alert, Finding, 
 from provd.monitoring.health.boot_disks import of_boot_disks
 from provd.monitoring.health.clock import of_clock
 from provd.monitoring.health.collect import search
+from provd.monitoring.health.guests_without_ha import of_guests_without_ha
 from provd.monitoring.health.overdue import of_background_jobs, of_maintenance, of_operations
 from provd.monitoring.health.qdevice import of_qdevice
 from provd.monitoring.infrastructure_guests.alerts import own_backup_alerts
@@ -71,6 +74,8 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: _of_hosts(parts),
         lambda _: _of_rescued(parts),
         lambda _: read(of_missing_replicas),
+        lambda _: parts.store.read(lambda db: list(of_guests_without_ha(db, reports))),
+        lambda _: _of_stalled_loaders(parts),
         lambda _: read(kernel_findings),
         lambda _: of_operations(read(operations.active), reports, now()),
         lambda _: of_maintenance(reports.values(), now()),
@@ -155,7 +160,15 @@ def _what_is_left(db: Db, host: Host) -> str:
         return (
             f"provd has paused the replication of these guests, so that it overwrites no newer data: {names}."
         )
-    return f"An operation has left unfinished steps on {host.hostname}."
+    return " ".join(
+        [f"An operation has left unfinished steps on {host.hostname}.", *_guests_at_risk(db, host)]
+    )
+
+
+def _guests_at_risk(db: Db, host: Host) -> list[str]:
+    """Return the messages of the unfinished steps that would leave guests off after the next failure."""
+    names = (unfinished_steps.RETURN_OLD_SYSTEM, unfinished_steps.RELEASE_GUESTS, unfinished_steps.ARM_HA)
+    return [entry.message for entry in unfinished_steps.of(db, host.id) if entry.step in names]
 
 
 def _of_rescued(parts: Parts) -> list[Finding]:
@@ -188,6 +201,19 @@ def _of_dhcp_port(parts: Parts) -> Iterator[Finding]:
         yield Alert(name="dhcp_server", message=f"{reservation.ABSENT}.", action=action, can_accept=True)
 
 
+def _of_stalled_loaders(parts: Parts) -> Iterator[Finding]:
+    """Yield an alert for each idle host that needs a boot loader to reach its disk, and gets none."""
+    busy = {operation.host_id for operation in parts.store.read_cached(operations.active)}
+    for host in parts.store.read_cached(hosts.everyone):
+        if (check := check_local_boot(parts.baremetal.loader_records, host)) is None:
+            continue
+        if host.id in busy:
+            yield Unseen(name="boot_loader", subject=host.hostname)
+        else:
+            action = host_action(host, "Show the host", "show", advice=check.advice)
+            yield Alert(name="boot_loader", message=check.message, action=action, host=host, can_accept=True)
+
+
 def _failed(db: Db, host: Host) -> Alert:
     """Return the alert for a host whose last operation has failed, with the next step for that kind.
 
@@ -217,6 +243,9 @@ def _failed(db: Db, host: Host) -> Alert:
         if cannot_be_added_again(db, host.id):
             advice = MARK_AS_READY
         action = host_action(host, "See why", "show", advice=advice)
+    if unfinished_steps.RELEASE_GUESTS in unfinished_steps.steps(db, host.id):
+        message = f"{message} {hold_message(host.hostname)}"
+        is_missed = True
     return Alert(
         name="failed",
         message=message,

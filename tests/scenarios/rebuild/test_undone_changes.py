@@ -1,0 +1,232 @@
+"""Whatever provd has disabled for a rebuild or a rehearsal, it enables again, or names the command."""
+
+import re
+from functools import partial
+
+import pytest
+import trio
+
+from deploy.lab.cluster import services
+from deploy.lab.cluster.corosync.membership import set_votes
+from deploy.lab.cluster.node.machine import Machine as PveRoot
+from deploy.lab.cluster.node.machine import environment_of
+from deploy.lab.cluster.state import Guest
+from deploy.lab.machine.boot.firmware import NETWORK
+from deploy.lab.machine.faults import Faults
+from deploy.lab.machine.installer import Installer
+from deploy.lab.machine.machine import Phase
+from provd.domain.activity import Event
+from scenarios.rebuild.failed_boots import HOST, NAME, STAGES, hanging, node_of
+from scenarios.recovery.following_advice import follow, until
+from scenarios.updates.small_clusters import SHUT_DOWN, running
+from support.daemon.command import provd
+
+pytestmark = pytest.mark.simulated
+
+
+async def type_at_console(node, line):
+    root = node.machine.root
+    with node.world.judge.while_owner_types():
+        await trio.run_process(["sh", "-c", line.replace(" /etc", f" {root}/etc")], env=environment_of(root))
+
+
+async def alerts(world):
+    return {alert["id"]: alert for alert in (await world.call("GET", "/api/health"))["attention"]}
+
+
+async def reset(node):
+    await node.press_reset()
+    await node.until(Phase.IDLE)
+
+
+def is_held(node):
+    return bool(list(node.machine.root.glob("etc/systemd/system/*/provd-rebuild.conf")))
+
+
+def set_link(node, *, is_up):
+    """Plug or unplug the cable of corosync. SSH uses another one."""
+    with node.world.cluster.edit() as state:
+        state.faults.cut_off = [] if is_up else [NAME]
+    services.meet_nodes(PveRoot(node.machine.root))
+
+
+async def reset_without_link(node):
+    await node.world.power_off(node.machine)
+    node.machine.faults = Faults()
+    with node.world.cluster.edit() as state:
+        state.faults.cut_off = [NAME]
+    node.world.nursery.start_soon(node.machine.run_until_off)
+
+
+async def hanging_rehearsal(node, stage="iso"):
+    node.machine.faults = Faults(**STAGES[stage])
+    operation = await node.world.call("POST", f"{HOST}/rehearse", SHUT_DOWN, expect=202)
+    await node.until(Phase.HANGING)
+    return operation
+
+
+async def until_repaired_after(node, operation):
+    await node.world.reported({"id": operation["id"] + 1}, Event.REPAIR_STARTED)
+    await node.until_repaired()
+
+
+async def fail_after_answer_file(node, monkeypatch):
+    """End a rebuild whose installer has its answer file, and has written nothing."""
+
+    async def hang(*_):
+        await trio.sleep_forever()
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Installer, "fetch_first_boot", hang)
+        operation = await node.rebuild("iso")
+        node.machine.faults = Faults()
+        await node.world.until({"id": 1}, "installing")
+        await node.cancel(operation)
+        await node.world.power_off(node.machine)
+    assert node.machine.wipes() == 0
+    return await node.world.until_over(operation)
+
+
+async def test_the_hold_on_the_guests_is_listed_until_a_repair_has_ended_it(tmp_path, monkeypatch):
+    async with node_of(tmp_path, 1) as node:
+        world = node.world
+        assert "starts no guest at boot" in (await fail_after_answer_file(node, monkeypatch))["detail"]
+        await reset(node)
+        assert "starts no guest at boot" in (await alerts(world))["failed:pve3"]["message"]
+        await world.call("DELETE", f"{HOST}/leftovers/release_guests", expect=409)
+        await follow(world, "host", "repair", NAME, "--mark-ready")
+        assert "starts no guest at boot" in (await alerts(world))["leftovers:pve3"]["message"]
+        assert (is_held(node), running(world)) == (True, set())
+
+        [command] = re.findall("`provd (.*?)`", (await node.unfinished())["release_guests"])
+        await follow(world, *command.split(), "--wait")
+        await node.assert_unchanged()
+        await reset(node)
+        await until(lambda: running(world) == {101})
+
+
+async def test_a_new_system_ends_the_hold_on_the_guests(tmp_path, monkeypatch):
+    async with node_of(tmp_path, 1) as node:
+        world = node.world
+        await fail_after_answer_file(node, monkeypatch)
+        assert "release_guests" in await node.unfinished()
+        request = {
+            "all_nodes_are_off": True,
+            "force": ["disks"],
+            "disks": [node.machine.hardware.disks[0].serial],
+        }
+        replacement = await world.call("POST", f"{HOST}/replace", request, expect=202)
+        await world.until({"id": 1}, "pxe_ready")
+        node.machine.boot_order.put_first(NETWORK)
+        world.power_on(node.machine)
+        over = await world.until_over(replacement)
+        assert over["outcome"] == "done", over["detail"]
+        assert (await node.unfinished(), is_held(node), running(world)) == ({}, False, {101})
+
+
+@pytest.mark.parametrize(("size", "ending"), [(1, "answered"), (1, "hung"), (2, "hung"), (2, "rehearsed")])
+async def test_the_commands_at_a_removal_undo_all_changes(tmp_path, monkeypatch, size, ending):
+    async with node_of(tmp_path, size, ha=True) as node:
+        world = node.world
+        if ending == "answered":
+            await fail_after_answer_file(node, monkeypatch)
+        else:
+            await node.cancel(await (hanging if ending == "hung" else hanging_rehearsal)(node))
+        at_disconnect = (await world.call("GET", "/api/cluster/connection/unfinished"))["changes"]
+        removal = await provd(
+            "host", "remove", NAME, "--cluster", "keep", "-y", config=world.lab.configuration
+        )
+        assert removal.status == 0, removal.err
+        assert "provd brings it back" not in removal.err
+        commands = re.findall("`(?!provd)(.*?)`", removal.err)
+        assert commands == re.findall("`(.*?)`", " ".join(at_disconnect))
+
+        await reset(node)
+        for command in commands:
+            await type_at_console(node, command)
+        state = world.cluster.read()
+        assert all(world.node_states().values())
+        assert running(world) == set(node.before["guests"])
+        assert [service.state for service in state.ha_resources] == ["started"]
+        assert not any((state.ha_maintenance, state.ha_disarmed, is_held(node)))
+        assert not any(job.disable for job in state.replication)
+
+
+@pytest.mark.parametrize("start", [hanging, hanging_rehearsal])
+async def test_repairs_that_never_reach_the_node_do_not_end_its_automatic_return(tmp_path, start):
+    async with node_of(tmp_path, 2, ha=True) as node:
+        await node.cancel(await start(node))
+        assert "cannot log in" in (await node.repair())["cause"]
+        for _ in range(3):
+            await node.cancel(last := await node.world.call("POST", f"{HOST}/repair", expect=202))
+        await node.press_reset()
+        await until_repaired_after(node, last)
+        await node.assert_unchanged()
+
+
+async def test_the_repair_after_a_rehearsal_waits_for_quorum(tmp_path):
+    async with node_of(tmp_path, 2, ha=True) as node:
+        await node.cancel(rehearsal := await hanging_rehearsal(node))
+        assert "HA is disarmed" in (await alerts(node.world))["leftovers:pve3"]["message"]
+        await reset_without_link(node)
+        repair = {"id": rehearsal["id"] + 1}
+        await node.world.reported(repair, Event.OPERATION_WAITS, "has quorum")
+        set_link(node, is_up=True)
+        assert (await node.world.until_over(repair))["outcome"] == "done"
+        await node.assert_unchanged()
+
+
+@pytest.mark.parametrize("is_cancelled", [False, True])
+async def test_a_node_with_most_votes_is_disabled_again_if_it_stays_alone(tmp_path, is_cancelled):
+    async with node_of(tmp_path, 2) as node:
+        world = node.world
+        system = PveRoot(node.machine.root)
+        with world.cluster.edit() as state:
+            set_votes(state, NAME, 2)
+        await node.cancel(rebuild := await hanging(node))
+        await reset_without_link(node)
+        repair = {"id": rebuild["id"] + 1}
+        await world.reported(repair, Event.REPAIR_STARTED)
+        await until(lambda: system.read().corosync)
+        if is_cancelled:
+            await node.cancel(repair)
+        await world.until_over(repair)
+        assert not system.read().corosync
+        assert not system.path("/etc/corosync/authkey").exists()
+        assert world.cluster.read().quorate
+        await world.when(node.unfinished, lambda steps: "provd host repair" in steps["return_old_system"])
+
+        set_link(node, is_up=True)
+        assert (await node.repair())["outcome"] == "done"
+        assert (all(world.node_states().values()), running(world)) == (True, {100, 101, 102})
+
+
+async def test_the_recovery_repairs_an_old_system_that_waits_for_its_owner(tmp_path):
+    async with node_of(tmp_path, 3) as node:
+        world = node.world
+        next_step = partial(world.call, "POST", f"{HOST}/recovery/check", {})
+        await node.cancel(rebuild := await hanging(node))
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=103, node=NAME, status="stopped"))
+        assert (await next_step())["step"] == "rescue"
+        await node.press_reset()
+        await world.reported(rebuild, Event.HOST_OLD_SYSTEM_WAITS)
+        assert (await next_step())["step"] == "repair"
+        await follow(world, "host", "recover", NAME, "--yes", "--wait")
+        assert (all(world.node_states().values()), running(world)) == (True, {100, 101, 102})
+
+
+async def test_a_guest_that_waits_without_ha_for_a_repair_gets_an_alert(tmp_path, monkeypatch):
+    async with node_of(tmp_path, 1, ha=True) as node:
+        world = node.world
+        await fail_after_answer_file(node, monkeypatch)
+        await reset(node)
+        await follow(world, "host", "repair", NAME, "--mark-ready")
+        await world.call("POST", "/api/cluster")
+        alert = (await world.when(partial(alerts, world), lambda found: "guest_off:101" in found))[
+            "guest_off:101"
+        ]
+        [command] = re.findall("`provd (.*?)`", alert["message"])
+        await follow(world, *command.split(), "--wait")
+        await node.assert_unchanged()
+        assert "guest_off:101" not in await alerts(world)
