@@ -25,6 +25,7 @@ FILES = (
     "scenarios/homelabs/test_unshown_sources.py",
     "support/invariants/",
     "project/lab/test_existing_node.py",
+    "project/lab/test_guest_start.py",
     "project/lab/test_homelab.py",
     "project/lab/test_machine.py",
     "project/lab/test_nodes.py",

@@ -125,6 +125,8 @@ class Cluster:
                 observer.before_edit(state)
             yield state
             state.ring += 4 if _voters(state) != _voters(written) else 0
+            stopped = {guest.vmid for guest in state.guests if guest.status == "stopped"}
+            state.halted = [vmid for vmid in state.halted if vmid in stopped]
             contents.realize(state)
             space.note_declared(written, state)
             served_data.follow(state)

@@ -65,7 +65,7 @@ def boot(machine: Machine) -> None:
 
 
 def halt(machine: Machine) -> None:
-    """The machine is off. The other nodes notice it, and its own state stays."""
+    """The machine is off, and so are its guests. The other nodes notice it, and its own state stays."""
     stop_corosync(machine)
     if (own := machine.read()).joined:
         with cluster_of(machine).edit() as state:
@@ -74,6 +74,8 @@ def halt(machine: Machine) -> None:
             state.faults.cut_off = [name for name in state.faults.cut_off if name != own.hostname]
             if node := entry_of(machine, state):
                 node.powered = False
+            if node or own.hostname not in state.nodes:  # Otherwise another machine has taken its name.
+                state.halt_guests(own.hostname)
 
 
 # --- unit by unit ---------------------------------------------------------------------------------------

@@ -243,6 +243,7 @@ class ClusterState:
     volumes: dict[str, Volume] = Factory(dict)  # see `contents`
     writes: list[tuple[int, str, str]] = Factory(list)  # a guest, its data, and what it wrote over that
     starts: list[int] = Factory(list)  # the guests in the order in which they were started
+    halted: list[int] = Factory(list)  # guests that have stopped with their node, and not run since
     left_running: list[int] = Factory(list)  # guests whose file was taken from a node that ran them
     ha_resources: list[HaResource] = Factory(list)
     ha_maintenance: list[str] = Factory(list)
@@ -325,6 +326,13 @@ class ClusterState:
     def is_powered(self, name: str) -> bool:
         """Whether the node can run guests, with or without contact to the others."""
         return name in self.nodes and (self.nodes[name].online or self.nodes[name].powered)
+
+    def halt_guests(self, name: str) -> None:
+        """Stop the guests of a node that goes off."""
+        for guest in self.guests:
+            if guest.node == name and guest.status != "stopped":
+                guest.status = "stopped"
+                self.halted.append(guest.vmid)
 
     def stop_corosync(self, name: str) -> None:
         """The node loses its quorum, but its pmxcfs keeps listing the nodes that were online."""

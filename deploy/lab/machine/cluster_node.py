@@ -74,6 +74,7 @@ class ClusterNode:
                 if (root / "etc/pve/local").is_symlink():
                     first_boot_updatecerts(root)
             await nursery.start(partial(serve_api, self.cluster, self.name, root=root))
+            await system.start_guests(nursery)
             if not started:
                 started = True
                 task_status.started()

@@ -13,7 +13,12 @@ class Faults:
     no_boot_offer: bool = False
     """The PXE boot gets nothing from provd, so the firmware goes on to the disk."""
     hangs_in: str = ""
-    """`loader`, `live_system` or `installer`: it stops there without a network, until it is reset."""
+    """`loader`, `live_system` or `installer`: it stops there without a network, until it is reset.
+
+    It reaches the loader only if provd offers one.
+    """
+    first_boot_script_lost: bool = False
+    """The installer gets its answer file, cannot download that script, and stops before it writes."""
     no_live_driver: bool = False
     """Only the installer has a driver for the network card, the live system has none."""
     loses_init: bool = False

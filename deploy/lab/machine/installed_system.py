@@ -17,12 +17,11 @@ import trio
 from attrs import frozen
 
 from deploy.lab.cluster import services
-from deploy.lab.cluster.commands import guests
-from deploy.lab.cluster.commands.systemctl import BOOTING
 from deploy.lab.cluster.node import network
 from deploy.lab.cluster.node.machine import Machine as PveRoot
 from deploy.lab.cluster.node.machine import environment_of, stop_daemons
 from deploy.lab.machine import kernels
+from deploy.lab.machine.guest_start import GuestStart
 from deploy.lab.machine.packages import boot_kernel, running_kernel
 from deploy.lab.machine.processes import kill_process_tree
 from deploy.lab.machine.programs import POWER
@@ -32,7 +31,6 @@ from deploy.lab.runtime import SIMULATOR, SshServer, caused_by
 
 TRIAL_UNIT = "etc/systemd/system/sysinit.target.wants/provd-boot-trial.service"
 TRIAL_SECONDS = 1
-GUESTS_DROP_IN = "etc/systemd/system/pve-guests.service.d/*.conf"
 
 
 @frozen(kw_only=True)
@@ -132,13 +130,13 @@ class InstalledSystem:
 
     async def start_up(
         self,
+        nursery: trio.Nursery,
         *,
         before_pveproxy: Callable[[], Awaitable[None]],
         start_pveproxy: Callable[[], Awaitable[None]],
         run_twice: bool,
     ) -> bool:
         """The automatic steps after the kernel. Returns False if the first-boot script still has to run."""
-        machine = PveRoot(self.root)
         script = partial(self._first_boot, run_twice=run_twice)
         ordering_file = self.root / FIRST_BOOT / "ordering"
         early = ordering_file.exists() and ordering_file.read_text() != "multi-user"
@@ -146,13 +144,11 @@ class InstalledSystem:
         await before_pveproxy()
         await self.run(["pvecm", "updatecerts", "--silent"])
         await start_pveproxy()
-        if (drop_in := next(self.root.glob(GUESTS_DROP_IN), None)) is not None:
-            [(shell, start)] = re.findall(r"(?m)^ExecStart=(\S+) (\S+)$", drop_in.read_text())
-            await self.run([shell, f"{self.root}{start}"])
-        elif machine.read().joined:
-            guests.start_all(machine)
-        machine.path(BOOTING).unlink(missing_ok=True)
+        await self.start_guests(nursery)
         return done if early else await script()
+
+    async def start_guests(self, nursery: trio.Nursery) -> None:
+        await GuestStart(PveRoot(self.root), self.run).begin(nursery)
 
     def open_power(self) -> trio.lowlevel.FdStream:
         """The FIFO for `reboot` and `poweroff`. Open it before any login."""

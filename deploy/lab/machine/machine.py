@@ -27,7 +27,7 @@ from deploy.lab.cluster.node.machine import CLUSTER_ID, install_pve_tools
 from deploy.lab.cluster.node.machine import Machine as PveRoot
 from deploy.lab.cluster.node.ssh_keys import make_host_keys
 from deploy.lab.machine.answer_file.answer_rules import InstallOrder, check_document
-from deploy.lab.machine.boot.firmware import DISK, BootOrder, network_boot
+from deploy.lab.machine.boot.firmware import DISK, BootOrder, BootServer, network_boot
 from deploy.lab.machine.boot.ipxe import Boots, Image
 from deploy.lab.machine.errors import AnswerNotFetched, InstallerRefused
 from deploy.lab.machine.faults import Faults
@@ -96,6 +96,10 @@ class Machine:
     pace: float = 0
     on_event: Callable[[str], None] | None = None
     before_pveproxy: Callable[[], Awaitable[None]] = _at_once
+    boot_server: BootServer | None = None
+    """None: each PXE boot gets a loader."""
+    needs_loader: bool = False
+    """Whether it gets iPXE from `boot_server`. Otherwise its ROM has iPXE, unless its loader is to hang."""
 
     phase: Phase = field(init=False, default=Phase.OFF)
     boots: int = field(init=False, default=0)
@@ -201,9 +205,7 @@ class Machine:
         if (self.boot_order.take_next() == DISK or self.faults.ignores_boot_entry) and self.has_system:
             return await self._run_installed()
         self._say("starts a network boot")
-        await self._hang_in("loader")
-        port = switch.port_of(self.directory)
-        if self.faults.no_boot_offer or (port is not None and not port.boots):
+        if not await self._start_ipxe():
             self._say("gets no answer from DHCP")
             return self.has_system and await self._run_installed()
         boots = await network_boot(self.public_url, self.mac, self._hardware(), self.ip, self._say)
@@ -226,6 +228,19 @@ class Machine:
             self._say("no bootable device")
             return False
         return await self._run_installed()
+
+    async def _start_ipxe(self) -> bool:
+        """Return whether iPXE runs. Otherwise the firmware goes on to the disk."""
+        port = switch.port_of(self.directory)
+        if self.faults.no_boot_offer or (port is not None and not port.boots):
+            return False
+        server = self.boot_server if self.needs_loader or self.faults.hangs_in == "loader" else None
+        if server is not None and not await server.download_loader(self.mac):
+            return False
+        await self._hang_in("loader")
+        if server is not None:
+            await server.announce_ipxe(self.mac)
+        return True
 
     async def _run_live_system(self, settings: Mapping[str, str]) -> Image | None:
         """Returns the ISO of the installer that follows."""
@@ -337,6 +352,8 @@ class Machine:
         self._say(
             f"received the answer file for {order.fqdn} on {', '.join(disk.device for disk in order.disks)}"
         )
+        if faults.first_boot_script_lost:
+            raise InstallerRefused("failed to retrieve the first-boot script: connection timed out")
         first_boot = None if order.first_boot is None else await installer.fetch_first_boot(order.first_boot)
         await self._moment(1)
         with caused_by("the installer"):
@@ -526,6 +543,7 @@ class Machine:
             self._say(f"serves the API on {address} port {port}")
 
         await system.start_up(
+            nursery,
             before_pveproxy=self.before_pveproxy,
             start_pveproxy=start_pveproxy,
             run_twice=self.faults.duplicate_phone_home,

@@ -99,12 +99,14 @@ async def node_of(directory, size, *, ha=False):
     async with cluster_with(directory, 3, nodes=max(1, size - 1)) as (world, [machine], _):
         if size == 1:
             await drop_first_node(world)
+        machine.needs_loader = True
         add_container(world, 101, NAME)
         with world.cluster.edit() as state:
             state.profile = "pve92"
             contents.write(state, NAME, VOLUME, MARKER)
             if size > 1:
-                state.guests += [Guest(vmid=100, node=NAME), Guest(vmid=102, node=NAME)]
+                state.guests.append(Guest(vmid=100, node=NAME, config={} if ha else {"onboot": "1"}))
+                state.guests.append(Guest(vmid=102, node=NAME, config={"onboot": "1"}))
                 state.replication = [ReplicationJob(id="102-0", guest=102, source=NAME, target="pve1")]
             if ha:
                 state.ha_resources.append(HaResource(sid="vm:100" if size > 1 else "ct:101", node=NAME))

@@ -44,6 +44,7 @@ from support.daemon.forked import ForkedProcess, start_provd
 from support.daemon.live_image import import_live_image
 from support.invariants.judge import Judge
 from support.known_warnings import STRICT
+from support.simulator.boot_server import SimulatedBootServer
 from support.simulator.daemon import SimulatedDaemon
 from support.simulator.network import REQUEST_SECONDS
 from support.timeouts import TIMEOUT
@@ -382,6 +383,7 @@ class World:
             directory=self.lab.directory / "machines" / str(number),
             public_url=self.public_url,
             cluster_dir=self.lab.cluster_dir,
+            boot_server=SimulatedBootServer(self),
             on_event=print,  # pytest shows it when the test fails
             **more,
         )

@@ -28,9 +28,6 @@ from deploy.lab.cluster.state import ClusterState, Guest
 from deploy.lab.cluster.storage import contents, node_offer, space, transfers
 from deploy.lab.runtime import true_time
 
-AWAITS_QUORUM = "/run/pve-guests-awaits-quorum"
-"""It exists if the node has booted without corosync, and so has yet to start its guests."""
-
 
 def qm(machine: Machine, words: list[str]) -> int:
     if cluster_of(machine).read().faults.qm_warns:
@@ -79,18 +76,14 @@ def start_all(machine: Machine, vmids: list[str] | None = None, *, force: bool =
     state = cluster_of(machine).read()
     node = machine.read().hostname
     failures = []
-    if vmids is None and node not in state.nodes:  # It was removed while it was off, and waits for a quorum.
-        return []
-    if vmids is None and not state.nodes[node].online:
-        machine.path(AWAITS_QUORUM).touch()
-        return []
-    managed = {resource.sid.partition(":")[2] for resource in state.ha_resources}
+    # An ignored service is like a guest without HA (pve-ha-manager, Config.pm).
+    managed = {str(resource.vmid) for resource in state.ha_resources if resource.state != "ignored"}
     for guest in _in_start_order(state):
         vmid = str(guest.vmid)
         is_chosen = vmid not in managed if vmids is None else vmid in vmids
         is_wanted = is_chosen and (force or guest.config.get("onboot") == "1") and guest.status != "running"
         try:
-            if guest.node == node and is_wanted:
+            if guest.node == node and is_wanted and not guest.template:
                 _change(machine, node, guest.type, ["start", vmid])
         except Refused as refusal:
             failures.append(f"Starting {'CT' if guest.type == 'lxc' else 'VM'} {vmid} failed: {refusal}")

@@ -10,7 +10,6 @@ from deploy.lab.cluster.guests import ha
 from deploy.lab.cluster.node.machine import Machine
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import HaResource
-from deploy.lab.cluster.storage import node_offer
 from deploy.lab.runtime import true_time
 
 USAGE = "USAGE: ha-manager <COMMAND> [ARGS] [OPTIONS]\n"
@@ -88,11 +87,8 @@ def _set_state(machine: Machine, sid: str, wanted: str) -> int:
                 for guest in (guest for guest in state.guests if sid.endswith(f":{guest.vmid}")):
                     if wanted in ("stopped", "disabled"):
                         guest.status = "stopped"
-                    elif guest.starts_on and guest.node not in guest.starts_on:
-                        continue  # The service shows as started while HA tries again.
-                    elif wanted == "started" and guest.status == "stopped":
-                        fails = any(node_offer.start_problems(state, guest, guest.node))
-                        resource.state, guest.status = ("error", "stopped") if fails else (wanted, "running")
+                    elif wanted == "started" and guest.status == "stopped" and state.is_powered(guest.node):
+                        ha.start_service(state, resource, guest)
                 return 0
     return _die(f"update resource failed: no such resource '{sid}'")
 

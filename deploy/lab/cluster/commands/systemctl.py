@@ -3,7 +3,7 @@
 import sys
 
 from deploy.lab.cluster import services
-from deploy.lab.cluster.commands import guests, qdevice
+from deploy.lab.cluster.commands import qdevice
 from deploy.lab.cluster.node.machine import Machine
 
 STARTS = ("start", "restart", "reload-or-restart", "try-restart")
@@ -49,11 +49,7 @@ def _start(machine: Machine, verb: str, name: str) -> bool:
     # Other services keep running during a reload.
     if verb in ("restart", "try-restart"):
         services.stop(machine, name)
-    has_started = services.start(machine, name)
-    if name == "corosync" and (marker := machine.path(guests.AWAITS_QUORUM)).exists():
-        marker.unlink()
-        guests.start_all(machine)
-    return has_started
+    return services.start(machine, name)
 
 
 def _set_enabled(machine: Machine, names: list[str], enabled: bool) -> None:

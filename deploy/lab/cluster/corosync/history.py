@@ -60,9 +60,14 @@ def moment_of(state: ClusterState, now: float) -> Moment:
         down=tuple(
             f"{guest.vmid} on {guest.node}"
             for guest in state.guests
-            if guest.status == "running" and not ((node := state.nodes.get(guest.node)) and node.online)
+            if guest.status == "running" or guest.vmid in state.halted
+            if not ((node := state.nodes.get(guest.node)) and node.online)
         ),
-        stopped=tuple(guest.vmid for guest in state.guests if guest.status == "stopped"),
+        stopped=tuple(
+            guest.vmid
+            for guest in state.guests
+            if guest.status == "stopped" and guest.vmid not in state.halted
+        ),
         watched=_with_master(state, now),
     )
 

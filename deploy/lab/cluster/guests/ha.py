@@ -10,7 +10,7 @@ from typing import Any
 
 from deploy.lab.cluster.corosync import history
 from deploy.lab.cluster.guests import migration
-from deploy.lab.cluster.state import ClusterNode, ClusterState, HaResource, HaRule
+from deploy.lab.cluster.state import ClusterNode, ClusterState, Guest, HaResource, HaRule
 from deploy.lab.cluster.storage import contents, node_offer, transfers
 from deploy.lab.runtime import true_time
 
@@ -78,6 +78,24 @@ def recover(state: ClusterState, node: str) -> None:
         move_guest(state, guest.vmid, target)
         fails = any(node_offer.start_problems(state, guest, target))
         resource.state, guest.status = ("error", "stopped") if fails else ("started", "running")
+
+
+def waiting_services(state: ClusterState, node: str) -> list[tuple[HaResource, Guest]]:
+    """Return the services that should run on this node, and whose guests are off."""
+    off = {guest.vmid: guest for guest in state.guests if (guest.node, guest.status) == (node, "stopped")}
+    return [
+        (resource, off[resource.vmid])
+        for resource in state.ha_resources
+        if resource.state == "started" and resource.vmid in off
+    ]
+
+
+def start_service(state: ClusterState, resource: HaResource, guest: Guest) -> None:
+    """Start the guest on its node, or put its service into the error state."""
+    if guest.starts_on and guest.node not in guest.starts_on:
+        return  # The service shows as started while HA tries again.
+    fails = any(node_offer.start_problems(state, guest, guest.node))
+    resource.state, guest.status = ("error", "stopped") if fails else ("started", "running")
 
 
 def rule_of(state: ClusterState, resource: HaResource) -> HaRule | None:

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
+from typing import Protocol
 from urllib.parse import quote
 
 from attrs import frozen
@@ -20,6 +21,16 @@ _DOWNLOAD_AT_MOST = 4 << 30
 # The numbers of the boot entries.
 NETWORK = "0001"
 DISK = "0002"
+
+
+class BootServer(Protocol):
+    """provd's proxy DHCP and TFTP, which the lab has no network for."""
+
+    async def download_loader(self, mac: str) -> bool:
+        """Ask for a boot loader as the firmware does, and return whether provd has sent one."""
+
+    async def announce_ipxe(self, mac: str) -> None:
+        """Ask for the address of the script, as iPXE does when it has started."""
 
 
 @frozen
