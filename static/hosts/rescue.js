@@ -12,9 +12,10 @@ function requestOf(form) {
   for (const row of form.querySelectorAll("[data-vmid]")) {
     const vmid = Number(row.dataset.vmid);
     const [target, backup] = ["target", "backup"].map((name) => row.querySelector(`[name=${name}]`));
-    const overcommit = row.querySelector("[name=overcommit]:checked") !== null;
+    const [overcommit, from_replica] = ["overcommit", "from_replica"].map((name) => row.querySelector(`[name=${name}]:checked`) !== null);
+    const choice = { vmid, target: target?.value, backup: from_replica ? "" : backup?.value, from_replica, overcommit };
     if (row.querySelector("[name=comes]:not(:checked)")) request.leave_out.push(vmid);
-    else if (target?.value || backup?.value || overcommit) request.guests.push({ vmid, target: target?.value, backup: backup?.value, overcommit });
+    else if (choice.target || choice.backup || from_replica || overcommit) request.guests.push(choice);
   }
   return request;
 }

@@ -80,6 +80,8 @@ def _reload_key(machine: Machine) -> None:
 def perl(machine: Machine, words: list[str]) -> int:
     if "-MPVE::QemuServer" in words:
         return backups.single_disks_script(machine, words)
+    if "struct VmaHeader" in "".join(words):
+        return backups.times_script(machine, words)
     if "-MPVE::Corosync" in words:
         return pvecm.change_votes_script(machine, words)
     if "-MPVE::Storage" in words:

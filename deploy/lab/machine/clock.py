@@ -1,4 +1,4 @@
-"""The hardware clock of a simulated machine. Only the simulator's `date` and SSH server follow it."""
+"""The clock and time zone of a simulated machine. Its `date`, SSH server and `vzdump` follow them."""
 
 from contextlib import suppress
 from pathlib import Path
@@ -22,3 +22,10 @@ def seconds_ahead(root: Path) -> int:
     with suppress(FileNotFoundError):
         return int((root / FILE).read_text())
     return 0
+
+
+def zone_of(root: Path) -> str:
+    """Return the name of the machine's time zone."""
+    with suppress(FileNotFoundError):
+        return (root / "etc/timezone").read_text().strip()
+    return "UTC"

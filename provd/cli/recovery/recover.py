@@ -37,6 +37,7 @@ from provd.cli.recovery.recovery_run import (
     metavar="VMID",
     help="With --yes, replace the node although only its old system has this guest's data. Can be repeated.",
 )
+@rescue.old_backup_option
 @rescue.discard_option
 @untested_option
 @click.option(
@@ -55,6 +56,7 @@ def recover(
     host: str,
     accept_missing: bool,
     abandoned: tuple[int, ...],
+    accept_old_backup: bool,
     discard_old_data: bool,
     new_root_password: bool,
     mac: str | None,
@@ -89,6 +91,7 @@ def recover(
         consents=chosen_fields(consents),
         accept_missing=accept_missing,
         abandoned=abandoned,
+        accepts_old_backup=accept_old_backup,
         discards_old_data=discard_old_data,
         keeps_password=not new_root_password,
         mac=mac,

@@ -25,6 +25,8 @@ from provd.system import clock
 
 RESET_SECONDS = 240
 """How long a node may take to answer again after HA has reset it."""
+REPLICATION_SECONDS = 120
+"""How long provd may take to put the replication jobs of a restored guest back."""
 POLL_SECONDS = 10
 WHILE_DOWN = frozenset({"find_node", "rescue", "replace"})
 """The steps that rely on the confirmation that the node is off."""
@@ -48,6 +50,7 @@ class Recovery:
     """The request fields of the confirmations that the owner has given."""
     accept_missing: bool
     abandoned: tuple[int, ...] = ()
+    accepts_old_backup: bool = False
     discards_old_data: bool = False
     keeps_password: bool
     mac: str | None
@@ -107,7 +110,19 @@ class Recovery:
             answer = self._next_step()
         if step != "none":
             raise Failed(answer["message"])
-        self._conclude(answer)
+        self._conclude(self._after_replication(answer))
+
+    def _after_replication(self, answer: views.NextStepView) -> views.NextStepView:
+        """Wait for the jobs that a restore has paused, which provd puts back after the operation's end."""
+        if self.waits and not self.dry_run and not answer["guests"]:
+            for _ in range(REPLICATION_SECONDS // POLL_SECONDS):
+                if answer.get("unfinished_replication") != "paused":
+                    break
+                clock.sleep(POLL_SECONDS)
+                answer = self._next_step()
+            if answer["step"] != "none":
+                raise Failed(answer["message"])
+        return answer
 
     def _next_step(self) -> views.NextStepView:
         body = {
@@ -263,8 +278,13 @@ class Recovery:
         if lossy := [
             guest["vmid"] for guest in rescue.with_verdict(plan, "needs_consent") if self._waits(guest)
         ]:
-            plan = self.client.post(
-                path, body | asked | {"leave_out": lossy}, dry_run="true", returns=views.RescueView
+            body["leave_out"] = lossy
+            plan = self.client.post(path, body | asked, dry_run="true", returns=views.RescueView)
+        if self.yes:
+            for guest in () if self.accepts_old_backup else rescue.with_outdated_backup(plan):
+                click.echo(rescue.why_outdated(guest), err=True)
+            plan, body = rescue.settle_outdated(
+                self.client, path, plan, body | asked, accepts=self.accepts_old_backup
             )
         left = [guest for guest in plan["guests"] if guest["verdict"] != "done"]
         rescue.print_guests(left, self.verbose, err=not self.dry_run)
@@ -287,6 +307,9 @@ class Recovery:
 
     def _waits(self, guest: views.PlannedGuestView) -> bool:
         """Whether a guest that a rescue could only take with losses waits for its node instead."""
+        if guest.get("has_outdated_backup") and not any(loss["needs_consent"] for loss in guest["losses"]):
+            question = f"{guest_label(guest)} would go {guest['summary']}. {guest['message']} Restore it?"
+            return self.asks and not self.accepts_old_backup and not click.confirm(question, err=True)
         if self.accept_missing or not self.asks:
             return self.yes and not self.accept_missing
         losses = "; ".join(f"{loss['key']}: {loss['reason']}" for loss in guest["losses"])
@@ -459,7 +482,12 @@ class Recovery:
             click.echo(f"{self.name} {result}. Lost: {missing}.")
             click.echo(f"To accept that: provd host guests {self.name} --dismiss {vmids}")
         if answer["has_unfinished_steps"]:
-            raise Failed(f"{self.name} is online, but not finished. See: provd host unfinished {self.name}")
+            unfinished = self.client.get(f"{self.path}/leftovers", returns=views.LeftoverList)["leftovers"]
+            click.echo("\n".join(step["message"] for step in unfinished), err=True)
+            if answer.get("unfinished_replication") != "copying":
+                raise Failed(
+                    f"{self.name} is online, but not finished. See: provd host unfinished {self.name}"
+                )
         if needed:
             raise click.exceptions.Exit(Failed.exit_code)
         if tasks:

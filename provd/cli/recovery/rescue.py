@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 import click
 
 from provd.cli import views
-from provd.cli.client import Client, Json
+from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.confirmation import print_findings, verbose_option
 from provd.cli.consents import lower_votes_option, missing_options, old_system_option, open_consents, to_go_on
 from provd.cli.errors import Blocked, Failed, WrongUse
@@ -32,6 +32,11 @@ discard_option = click.option(
     "--discard-old-data",
     is_flag=True,
     help="Let replication overwrite what guests wrote on the dead node after their last replication.",
+)
+old_backup_option = click.option(
+    "--accept-old-backup",
+    is_flag=True,
+    help="With --yes, also restore a backup that is over a day old and older than the guest's replica.",
 )
 
 
@@ -67,6 +72,14 @@ def parse_guest_values(
     help="Restore this backup. --verbose lists them. Default: the guest's best source.",
 )
 @click.option(
+    "--from-replica",
+    "replicas",
+    type=int,
+    multiple=True,
+    metavar="VMID",
+    help="Start this guest from its replica, even if a backup is or may be better.",
+)
+@click.option(
     "--overcommit",
     type=int,
     multiple=True,
@@ -76,6 +89,7 @@ def parse_guest_values(
 @click.option(
     "--accept-missing", is_flag=True, help="With --yes, also rescue guests that lose a disk or device."
 )
+@old_backup_option
 @discard_option
 @click.option("--keep-old-data", is_flag=True, help="Keep that data although you have discarded it before.")
 @old_system_option
@@ -91,8 +105,10 @@ def rescue(
     leave_out: tuple[int, ...],
     targets: dict[int, str],
     backups: dict[int, str],
+    replicas: tuple[int, ...],
     overcommit: tuple[int, ...],
     accept_missing: bool,
+    accept_old_backup: bool,
     dry_run: bool,
     verbose: bool,
     waits: bool,
@@ -108,7 +124,7 @@ def rescue(
 
     The exit code is 1 if a guest stays behind that you have not left out.
     """
-    chosen = sorted({*targets, *backups, *overcommit})
+    chosen = sorted({*targets, *backups, *replicas, *overcommit})
     if both := [vmid for vmid in chosen if vmid in leave_out]:
         raise WrongUse(f"Guest {both[0]} is left out, so it takes no other option")
     path = f"/api/hosts/{client.host(host)['id']}/rescue"
@@ -119,10 +135,14 @@ def rescue(
             "backup": backups.get(vmid, ""),
             "overcommit": vmid in overcommit,
         }
+        | chosen_fields({"from_replica": vmid in replicas})
         for vmid in chosen
     ]
     body: Json = {"leave_out": leave_out, "guests": choices, **consents}
     plan, asked = plan_rescue(client, path, body, asks=can_ask(yes) and not dry_run)
+    refused = with_outdated_backup(plan) if yes and not accept_old_backup else []
+    if yes:
+        plan, body = settle_outdated(client, path, plan, body | asked, accepts=accept_old_backup)
     if dry_run and output == "json":
         print_json(plan)
     else:
@@ -135,7 +155,7 @@ def rescue(
         finish(client, started, waits, output)
     elif output == "json":
         print_json(plan)
-    if behind := " ".join(_left_behind(plan, accepts=accepts)):
+    if behind := " ".join([*_left_behind(plan, accepts=accepts), *map(why_outdated, refused)]):
         raise Failed(behind)
 
 
@@ -147,6 +167,39 @@ def plan_rescue(client: Client, path: str, body: Json, *, asks: bool) -> tuple[v
     plan = client.post(path, body, dry_run="true", returns=views.RescueView)
     asked = {consent.field: True for consent in open_consents(plan, body) if asks}
     return client.post(path, body | asked, dry_run="true", returns=views.RescueView) if asked else plan, asked
+
+
+def with_outdated_backup(plan: views.RescueView) -> list[views.PlannedGuestView]:
+    """Return the guests that the plan would restore from an old backup, although their replica is newer."""
+    return [guest for guest in plan["guests"] if guest.get("has_outdated_backup")]
+
+
+def why_outdated(guest: views.PlannedGuestView) -> str:
+    """Return why --yes does not rescue such a guest, and the options that do."""
+    return (
+        f"Not rescued without your consent: {guest_label(guest)} would go {guest['summary']}. "
+        f"{guest['message']} To restore that backup, add --accept-old-backup. For the replica, run "
+        f"`provd host rescue` with --from-replica {guest['vmid']}."
+    )
+
+
+def settle_outdated(
+    client: Client, path: str, plan: views.RescueView, body: Json, *, accepts: bool
+) -> tuple[views.RescueView, Json]:
+    """Plan again with each outdated backup named, or else with its guest left out. Also return the request.
+
+    Nobody reads the plan of a script, so its confirmation must not accept such a backup.
+    """
+    while outdated := {guest["vmid"]: guest["backup"] for guest in with_outdated_backup(plan)}:
+        choices = {choice["vmid"]: choice for choice in body.get("guests", ())}
+        if accepts:
+            for vmid, backup in outdated.items():
+                choices[vmid] = choices.get(vmid, {"vmid": vmid}) | {"backup": backup}
+            body = body | {"guests": list(choices.values())}
+        else:
+            body = body | {"leave_out": [*body.get("leave_out", ()), *outdated]}
+        plan = client.post(path, body, dry_run="true", returns=views.RescueView)
+    return plan, body
 
 
 def require_possible(plan: views.RescueView, body: Json, verbose: bool) -> None:
@@ -202,6 +255,10 @@ def _question(
         f"{guest_label(guest)} comes without {', '.join(loss['key'] for loss in guest['losses'])}."
         for guest in coming
         if guest["losses"]
+    ]
+    sentences += [
+        f"{guest_label(guest)} gets an old backup, although its replica is or may be newer."
+        for guest in with_outdated_backup(plan)
     ]
     if not asks_whether_off:
         return "\n".join([*sentences, "Continue?"])

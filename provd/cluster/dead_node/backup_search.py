@@ -14,6 +14,7 @@ from provd.cluster.guests.restore_volumes.slots import backup_of
 from provd.cluster.storage.location import backups_in
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Backup, GuestCondition, Place, split_volumes
+from provd.domain.guests.copy_time import WIDEST_ZONES, is_order_in_doubt
 from provd.proxmox.read import backups
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import each
@@ -153,7 +154,10 @@ async def with_backup(
         listed, backup = best
         older = await _older(search, behind, needed - backup.holds)
         obstacle = await _obstacle(guest_query, guest, listed)
-        condition = evolve(condition, backup=backup, older=older, restore_obstacle=obstacle)
+        rivals = (row.volume for row in listing if _is_rival(search, listed, row))
+        condition = evolve(
+            condition, backup=backup, older=older, restore_obstacle=obstacle, may_be_newer=next(rivals, "")
+        )
     opened = (row for row in passed_over if row in guest_query.opened)
     foreign = {row.storage for row in opened if backups.is_foreign(guest_query.opened[row], guest)}
     copies = [copy for copy in (condition.backup, condition.replica) if copy is not None]
@@ -169,6 +173,14 @@ async def with_backup(
         has_unread_backup=bool(search.unread),
         shares_id_on=sorted(foreign),
     )
+
+
+def _is_rival(search: _Search, best: backups.ListedBackup, other: backups.ListedBackup) -> bool:
+    """Whether the `other` backup may be newer than the one that provd has picked, and may be usable."""
+    is_unusable = bool(other.defect) or other in search.unfit
+    # provd reads the times of the newest files only, so a wrong clock of the storage shows only in those.
+    is_far_older = other.place == best.place and not other.is_dated and other.at < best.at - WIDEST_ZONES
+    return not (search.is_chosen or is_unusable or is_far_older) and is_order_in_doubt(best, other)
 
 
 def _how_to_choose(guest_query: GuestQuery, guest: StoredGuest, listed: backups.ListedBackup) -> str:

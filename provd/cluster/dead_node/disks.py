@@ -1,6 +1,7 @@
 """Tells from the configuration backup of a dead node on which of its disks a volume was."""
 
 from collections.abc import Iterable, Mapping, Sequence
+from datetime import tzinfo
 from functools import cached_property
 
 from attrs import evolve, frozen
@@ -15,10 +16,12 @@ from provd.domain.disks.recognition import find_again, stable_name
 from provd.domain.guests.condition import Place
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.hosts import Host
+from provd.domain.provisioning.timezones import TIMEZONES
 from provd.host_os.config_backup.browse.diff_versions import machine_of
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore.mounts import Devices, mounted, unescape
 from provd.proxmox.read.guests import StorageDefinition
+from provd.system.time_zone import zone_named
 
 
 @frozen
@@ -30,6 +33,20 @@ class DeadNode:
     new_disks: Sequence[Disk] | None = None
     """The disks of its next machine, or None if provd has not seen them."""
     addresses: frozenset[str] = frozenset()
+
+    @cached_property
+    def zone(self) -> tzinfo | None:
+        """Its time zone, in which it has named its backup files. None if that is unknown."""
+        if (settings := self.settings) is None:
+            return None
+        link = settings.entries["etc/localtime"].link if "etc/localtime" in settings.entries else ""
+        names = (
+            link.rpartition("zoneinfo/")[2],
+            settings.read("etc/timezone"),
+            settings.read("provd/timezone"),
+        )
+        name = next(filter(None, names), "").strip().replace("Etc/UTC", "UTC")
+        return zone_named(name) if name in TIMEZONES else None
 
     def in_cluster(
         self,

@@ -5,6 +5,7 @@ from datetime import datetime
 
 from attrs import evolve
 
+from provd.domain.guests.copy_time import how_old
 from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.recovery.forecast.expendable import EXCLUDE_PATH, guests_in
 from provd.domain.recovery.forecast.result import Failure, GapReason, NodeForecast, Origin, VolumeForecast
@@ -31,7 +32,7 @@ def with_last_forecast(
         (when, guest.data_at, guest.backup) for when, guest in seen if guest.backup and guest.data_at
     ]:
         seen_at, data_at, backup = max(backups)
-        hint = f"The forecast of {age(seen_at, at)} ago saw the backup {backup}, now {age(data_at, at)} old."
+        hint = f"The forecast of {age(seen_at, at)} ago saw the backup {backup}, now {how_old(data_at, at)}."
         keys = {volume.key for _, guest in seen for volume in guest.volumes if volume.origin is Origin.BACKUP}
         return evolve(recovery, message=f"{recovery.message} {hint}", seen_in_backup=frozenset(keys))
     if {guest.origin for _, guest in seen} == {Origin.NOTHING}:

@@ -74,13 +74,16 @@ class GuestQuery:
     ) -> Sequence[backups.ListedBackup] | NoAnswer:
         """List the guest's backups on a storage through one of these nodes. One query serves many guests."""
         vmids = self._listed_with(guest)
-        if isinstance(listed := await self.probe.ask(nodes, backups.read_backups, storage, vmids), NoAnswer):
+        listed = await self.probe.ask(nodes, backups.read_backups, storage, vmids, self.dead.zone)
+        if isinstance(listed, NoAnswer):
             return listed
         return [backup for backup in listed if backup.vmid == guest.vmid and backup.kind == guest.kind]
 
     def has_listed_none(self, storage: str, node: str, guest: StoredGuest) -> bool:
         """Whether the node has already listed this storage, and found no backup with the guest's ID."""
-        listed = self.probe.cached(node, backups.read_backups, storage, self._listed_with(guest))
+        listed = self.probe.cached(
+            node, backups.read_backups, storage, self._listed_with(guest), self.dead.zone
+        )
         return listed is not None and all(backup.vmid != guest.vmid for backup in listed)
 
     def _listed_with(self, guest: StoredGuest) -> tuple[int, ...]:

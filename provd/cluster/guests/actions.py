@@ -34,6 +34,7 @@ from provd.operations.context import Context
 from provd.proxmox.read import guests
 from provd.proxmox.read.guests import StoredGuest
 from provd.store import unfinished_steps
+from provd.store.database import now
 from provd.store.guests import final_backup, guest_orders, guest_progress
 from provd.store.host_changes import Change
 from provd.store.recovery import discarded_old_data, failback
@@ -306,12 +307,18 @@ class GuestActions:
         guest = observed.found.guest
         parts = split_volumes(guest, elsewhere=True)
         # The plan may not have been able to read the backup, which can turn out to be missing, or older.
-        if guest.replica is not None and rank_sources(guest, without=order.without).replica_supersedes_backup:
+        ranking = rank_sources(guest, without=order.without)
+        if guest.replica is not None and ranking.replica_supersedes_backup:
             raise ClusterFailed(
                 f"provd has found no usable backup that is newer than its replica on {guest.replica.node}. "
                 f"{observed.found.message} "
                 f"The plan of `provd host rescue {context.host.hostname}` now offers the best "
                 "backup or replica"
+            )
+        if not order.backup and ranking.needs_owner_for_backup(now()):
+            raise ClusterFailed(
+                f"its backup may not have its newest data. {observed.found.message} "
+                f"The plan of `provd host rescue {context.host.hostname}` now offers the choice"
             )
         if guest.backup is None or set(parts.doubtful) - set(order.without):
             raise ClusterFailed(f"provd does not restore it. {observed.found.message}")

@@ -1,7 +1,5 @@
 """Refuses, or warns of, the restore of a backup that may not be the newest one."""
 
-from datetime import UTC, datetime
-
 from attrs import evolve
 
 from provd.domain.activity import Event, Level
@@ -45,7 +43,9 @@ def _check_unshown_backup(
 ) -> None:
     """Raise `ClusterFailed` if a backup that the plan has not shown may be worse than another source."""
     ranking = rank_sources(guest)
-    if shown is None and not guest.is_backup_chosen and ranking.may_have_newer_data(now()):
+    if not guest.is_backup_chosen and (
+        guest.may_be_newer or (shown is None and ranking.may_have_newer_data(now()))
+    ):
         raise ClusterFailed(
             f"it may have newer data than {backup.volume}, which the plan has not shown. Check the "
             f"storages with `pvesm status`. Then `provd host guests {context.host.hostname}` shows "
@@ -69,32 +69,24 @@ def _require_no_newer_replica(
 ) -> None:
     """Raise `ClusterFailed` for a newer replica that the owner has not declined, also if it is now gone."""
     shown = planned.shown
-    is_newer = f"is newer than {backup.volume}"
-    caution = ""
-    if shown is not None and shown.volume == backup.volume and shown.timestamp != int(backup.at.timestamp()):
-        # Each node reads the time in a backup's file name in its own time zone. Either time can be right.
-        backup = evolve(backup, at=min(backup.at, datetime.fromtimestamp(shown.timestamp, UTC)))
-        is_newer = f"may be newer than {backup.volume}"
-        caution = (
-            ". The nodes read the backup's time in different time zones, so provd may recommend the "
-            "older of the two. The backup's name has the local time of the node that has made it"
-        )
     guest = evolve(guest, backup=backup)
+    is_certain = backup.time_range is None and (guest.replica is None or guest.replica.time_range is None)
+    is_newer = f"{'is' if is_certain else 'may be'} newer than {backup.volume}"
     declined = shown.declined_replica if shown is not None else None
     if declined is not None and rank_sources(guest).newer_replica_timestamp > declined:
         raise ClusterFailed(
             f"its replica {is_newer}, and the plan has not warned of that. "
-            f"`provd host guests {context.host.hostname}` offers that replica{caution}"
+            f"`provd host guests {context.host.hostname}` offers that replica"
         )
     seen = planned.replica
     if (
         seen is not None
-        and seen.timestamp > backup.at.timestamp()
+        and seen.timestamp > (backup.time_range.earliest if backup.time_range else backup.at).timestamp()
         and set(seen.volume_keys).intersection(split_volumes(guest).restored)
     ):
         raise ClusterFailed(
             f"{seen.node} had a replica that {is_newer}, but provd no longer finds it. "
-            f"`provd host guests {context.host.hostname}` searches again, and offers what it finds{caution}"
+            f"`provd host guests {context.host.hostname}` searches again, and offers what it finds"
         )
 
 

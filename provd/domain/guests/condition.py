@@ -6,6 +6,7 @@ from enum import StrEnum
 
 from attrs import Factory, frozen
 
+from provd.domain.guests.copy_time import TimeRange
 from provd.domain.guests.infrastructure_guests import GuestRole
 from provd.domain.text.wording import guest_label
 
@@ -102,6 +103,8 @@ class Backup:
     volumes: tuple[SavedVolume, ...] = ()
     size: int = 0
     """In bytes, as its storage lists it. 0: unknown."""
+    time_range: TimeRange | None = None
+    """None: `at` is certain."""
 
 
 @frozen
@@ -122,6 +125,8 @@ class Replica:
     node: str
     at: datetime
     holds: frozenset[str]
+    time_range: TimeRange | None = None
+    """None: `at` is certain."""
 
 
 @frozen(kw_only=True)
@@ -152,6 +157,8 @@ class GuestCondition:
     """The newest one that is sound and belongs to this guest."""
     is_backup_chosen: bool = False
     """An order names it, so it counts even if a replica is newer."""
+    may_be_newer: str = ""
+    """The volume ID of another backup that seems older than `backup`, but need not be."""
     passed_over: Sequence[str] = ()
     """Backups with its ID that are newer or did not open, each with the reason."""
     backup_advice: str = ""

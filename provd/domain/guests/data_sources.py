@@ -11,6 +11,7 @@ from enum import Enum, StrEnum
 from attrs import evolve, frozen
 
 from provd.domain.guests.condition import GONE, Backup, GuestCondition, Replica, split_volumes
+from provd.domain.guests.copy_time import is_order_in_doubt
 
 FRESH = timedelta(hours=26)
 """A guest with a backup or replica younger than this does not wait for a server that may have newer data."""
@@ -33,6 +34,8 @@ class RankReason(Enum):
     NOT_CHOSEN = "was not chosen"
     LESS_COMPLETE = "has fewer volumes than another source"
     OLDER = "is no newer than another source"
+    UNORDERED = "may not have the newest data"
+    """It only leads by a time that is in doubt, so the owner has to choose."""
 
 
 class Doubt(Enum):
@@ -45,9 +48,13 @@ class Doubt(Enum):
     FULLER_REPLICA = "Its replica has a volume that its backup lacks."
     OWN_DISK = "Its node may still have newer data than its replica."
     UNREAD = "A backup or replica that provd could not read may be newer."
+    UNORDERED = "provd cannot tell whether its backup or its replica is newer."
+    UNORDERED_BACKUPS = "provd cannot tell which of its backups is the newest."
 
 
-_FOR_THE_BACKUP = frozenset({Doubt.BACKUP_CHOSEN, Doubt.NEWER_BACKUP, Doubt.FULLER_BACKUP})
+_FOR_THE_BACKUP = frozenset({Doubt.BACKUP_CHOSEN, Doubt.NEWER_BACKUP, Doubt.FULLER_BACKUP, Doubt.UNORDERED})
+_BEHIND_THE_REPLICA = frozenset({Doubt.NEWER_REPLICA, Doubt.UNORDERED})
+ORDER_DOUBTS = frozenset({Doubt.UNORDERED, Doubt.UNORDERED_BACKUPS})
 
 
 @frozen(kw_only=True)
@@ -72,6 +79,10 @@ class RankedSource:
     def is_old(self, now: datetime) -> bool:
         return self.at is not None and now - self.at >= FRESH
 
+    def is_outdated(self, now: datetime) -> bool:
+        """Whether this is an old backup, and the replica has or may have newer data of its volumes."""
+        return self.kind is Source.BACKUP and self.is_old(now) and bool(_BEHIND_THE_REPLICA & {*self.doubts})
+
     def sort_key(self, lost: Collection[str]) -> tuple[int, float]:
         """Return a key by which fewer `lost` volumes come first, and then newer data."""
         return len(lost), -self.at.timestamp() if self.at is not None else -math.inf
@@ -94,12 +105,12 @@ class Ranking:
 
     @property
     def newer_replica_timestamp(self) -> int:
-        """Return the replica's time if it has newer data of a volume that the backup would restore, or 0."""
+        """Return the replica's time if it may have newer data of a volume that the backup restores, or 0."""
         backup = self.of(Source.BACKUP)
         replica = self.of(Source.REPLICA)
         if backup is None or replica is None or replica.at is None:
             return 0
-        return int(replica.at.timestamp()) if Doubt.NEWER_REPLICA in backup.doubts else 0
+        return int(replica.at.timestamp()) if _BEHIND_THE_REPLICA & {*backup.doubts} else 0
 
     def doubts_against_restore(self, now: datetime) -> list[Doubt]:
         """Return why a replacement should not restore the backup. Unread copies only count if that is old."""
@@ -108,8 +119,15 @@ class Ranking:
         return [doubt for doubt in backup.doubts if doubt is not Doubt.UNREAD or backup.is_old(now)]
 
     def may_have_newer_data(self, now: datetime) -> bool:
-        """Whether the backup is older than the replica, or is old while other copies cannot be read."""
-        return not {Doubt.NEWER_REPLICA, Doubt.UNREAD}.isdisjoint(self.doubts_against_restore(now))
+        """Whether the backup may be older than another copy, or is old while other copies cannot be read."""
+        newer = {Doubt.NEWER_REPLICA, Doubt.UNREAD, *ORDER_DOUBTS}
+        return not newer.isdisjoint(self.doubts_against_restore(now))
+
+    def needs_owner_for_backup(self, now: datetime) -> bool:
+        """Whether a rescue restores the backup only if the owner names it: it is outdated, or in doubt."""
+        backup = self.of(Source.BACKUP)
+        is_undecided = any(source.reason is RankReason.UNORDERED for source in self.sources)
+        return backup is not None and (is_undecided or backup.is_outdated(now))
 
 
 @frozen(kw_only=True)
@@ -146,15 +164,15 @@ def rank_sources(
         is_chosen = guest.is_backup_chosen and source.kind is Source.BACKUP
         return not is_chosen, *source.sort_key(set(source.lacks).difference(without))
 
-    if len(sources) < 2:
+    if not sources:
         return Ranking(sources)
     best, *others = sorted(sources, key=key)
-    return Ranking(
-        [
-            evolve(best, reason=_reasons(key(best), key(others[0]))[0]),
-            *(evolve(other, reason=_reasons(key(best), key(other))[1]) for other in others),
-        ]
-    )
+    reason = _reasons(key(best), key(others[0]))[0] if others else RankReason.ONLY
+    has_equal = any(key(other)[:2] == key(best)[:2] and Doubt.UNORDERED in other.doubts for other in others)
+    if Doubt.UNORDERED_BACKUPS in best.doubts or (Doubt.UNORDERED in best.doubts and has_equal):
+        reason = RankReason.UNORDERED
+    ranked = (evolve(other, reason=_reasons(key(best), key(other))[1]) for other in others)
+    return Ranking([evolve(best, reason=reason), *ranked])
 
 
 def awaited_servers(guest: GuestCondition) -> tuple[int, ...]:
@@ -183,7 +201,8 @@ def _replica(guest: GuestCondition, without: Collection[str]) -> Iterator[Ranked
     missing = set(guest.replica_lacks).difference(without)
     doubts = {
         Doubt.BACKUP_CHOSEN: guest.is_backup_chosen,
-        Doubt.NEWER_BACKUP: backup is not None and backup.at > replica.at,
+        Doubt.NEWER_BACKUP: backup is not None and backup.at > replica.at and not _is_unordered(guest),
+        Doubt.UNORDERED: _is_unordered(guest),
         Doubt.FULLER_BACKUP: backup is not None and not missing.isdisjoint(backup.holds),
         Doubt.OWN_DISK: _may_have_original(guest, replica),
         Doubt.UNREAD: _has_unread_copies(guest),
@@ -203,9 +222,12 @@ def _backup(guest: GuestCondition, *, elsewhere: bool) -> Iterator[RankedSource]
     if elsewhere and (guest.restore_obstacle or split.doubtful or not split.restored):
         return
     replica = guest.replica
-    newer = replica.holds if replica is not None and replica.at > backup.at else frozenset()
+    has_replica = replica is not None and not replica.holds.isdisjoint(split.restored)
+    is_older = replica is not None and replica.at > backup.at and not _is_unordered(guest)
     doubts = {
-        Doubt.NEWER_REPLICA: not newer.isdisjoint(split.restored),
+        Doubt.NEWER_REPLICA: has_replica and is_older,
+        Doubt.UNORDERED: has_replica and _is_unordered(guest),
+        Doubt.UNORDERED_BACKUPS: bool(guest.may_be_newer),
         Doubt.FULLER_REPLICA: replica is not None and not replica.holds.isdisjoint(split.lacking),
         Doubt.UNREAD: _has_unread_copies(guest),
     }
@@ -216,6 +238,13 @@ def _backup(guest: GuestCondition, *, elsewhere: bool) -> Iterator[RankedSource]
         lacks=split.lacking,
         doubts=tuple(doubt for doubt, applies in doubts.items() if applies),
     )
+
+
+def _is_unordered(guest: GuestCondition) -> bool:
+    """Whether the guest has a backup and a replica, and either may be the newer one."""
+    if guest.backup is None or guest.replica is None:
+        return False
+    return is_order_in_doubt(guest.backup, guest.replica)
 
 
 def _awaited_backup(guest: GuestCondition, rescue: RescueTerms) -> Iterator[RankedSource]:

@@ -15,9 +15,9 @@ from provd.domain.guests.condition import (
     VolumeSplit,
     split_volumes,
 )
+from provd.domain.guests.copy_time import how_old, time_warning
 from provd.domain.guests.data_sources import rank_sources
 from provd.domain.guests.infrastructure_guests import HOLD_DATA, RoleEvidence
-from provd.domain.text.wording import age
 
 
 class RecoveryOption(StrEnum):
@@ -76,11 +76,14 @@ def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:
     can_restore = backup is not None and split.restored and not split.doubtful and not guest.restore_obstacle
     sentences = [*_role_sentences(guest), *_losses(guest, option)]
     if replica is not None:
-        sentences.append(f"{replica.node} has a replica that is {age(replica.at, at)} old.")
+        sentences.append(f"{replica.node} has a replica that is {how_old(replica.at, at)}.")
+        sentences.append(time_warning("replica", replica, at))
         sentences += [*_lacking("The replica", guest.replica_lacks), *guest.start_obstacles]
     if backup is not None and option is not RecoveryOption.KEPT_DISK:
-        sentences.append(f"Its newest suitable backup is {age(backup.at, at)} old: {backup.volume}.")
+        sentences.append(f"Its newest suitable backup is {how_old(backup.at, at)}: {backup.volume}.")
         sentences += [
+            time_warning("backup", backup, at),
+            f"{guest.may_be_newer} may be newer." if guest.may_be_newer else "",
             *_lacking("The backup", split.lacking),
             *_what_a_restore_does(split),
             str(guest.missing_room or ""),

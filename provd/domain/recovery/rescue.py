@@ -19,6 +19,8 @@ class GuestChoice:
     """The node that takes it. Default: provd chooses."""
     backup: str = ""
     """The volume ID of the backup to restore. Default: its best source."""
+    from_replica: bool = False
+    """It comes from its replica, even if a backup is or may be better."""
     without: tuple[str, ...] = ()
     """It may come without these volumes, devices and settings, like `mp0`, `usb0` or `net1`."""
     storages: Mapping[str, str] = field(factory=dict, hash=False)
@@ -57,7 +59,7 @@ class RescueRequest:
 class Verdict(StrEnum):
     COMES = "comes"
     NEEDS_CONSENT = "needs_consent"
-    """It comes if the request accepts its losses, and those of the servers that it needs."""
+    """It comes if the request accepts its losses or names its outdated backup, and so for its servers."""
     CANNOT_COME = "cannot_come"
     LEFT_OUT = "left_out"
     BY_HA = "by_ha"
@@ -114,6 +116,11 @@ class PlannedGuest:
     """It was off, and only starts because these guests wait for it."""
     needs_overcommit: bool = False
     """It only fits with `overcommit`."""
+    has_outdated_backup: bool = False
+    """Its backup is old, and not newer than its replica. It only comes if the request names that backup."""
+    is_undecided: bool = False
+    """It stays until the request names its source, because provd cannot tell which one is the newest."""
+    has_replica: bool = False
     targets: tuple[str, ...] = ()
     """The nodes that could take it."""
     backups: tuple[BackupChoice, ...] = ()
@@ -136,7 +143,7 @@ class PlannedGuest:
     @property
     def why_it_stays(self) -> str:
         """Sentences that say why the guest is not rescued, and what the owner can do."""
-        if self.verdict is Verdict.CANNOT_COME:
+        if self.verdict is Verdict.CANNOT_COME or self.has_outdated_backup:
             return f"{self.message} {self.advice}"
         losses = " and ".join(f"{loss.key} ({loss.reason})" for loss in real_losses(self.losses))
         cause = f"It would come without {losses}." if losses else "Its server would come with losses."
@@ -218,6 +225,7 @@ class RescuePlan:
                 vmid=guest.vmid,
                 target=guest.target,
                 backup=guest.backup,
+                from_replica=self.request.choice(guest.vmid).from_replica,
                 without=tuple(loss.key for loss in guest.losses),
                 storages=guest.storages,
                 overcommit=self.request.choice(guest.vmid).overcommit,

@@ -5,18 +5,23 @@ Every function that runs a command raises `ClusterFailed` if it fails.
 
 import json
 import re
+from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
-from datetime import UTC, datetime
+from datetime import UTC, datetime, tzinfo
 from importlib.resources import files
 
-from attrs import frozen
+import trio
+from attrs import evolve, frozen
 
 from provd.domain.errors import ClusterFailed
+from provd.domain.guests.copy_time import WIDEST_ZONES, TimeRange, range_of
+from provd.proxmox.read.backup_times import read_file_times, time_of_file
 from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.proxmox.read.guests import CONTENT, MAY_USE, Run, StoredGuest, output_of
 from provd.proxmox.read.placement.migrations import GET_ALL, Answers
 from provd.proxmox.ssh.shell import shell
+from provd.system import clock
 
 _LIST = CONTENT + files(__package__).joinpath("backups.sh").read_text()
 _CONFIG = f"""{MAY_USE}\
@@ -30,6 +35,12 @@ file="${PROVD_ROOT:-}/etc/pve/datacenter.cfg"
 """
 _NAME = re.compile(r"[^:]+:backup/(?:vzdump-(qemu|lxc)-([0-9]{1,9})-|(vm|ct)/([0-9]{1,9})/)")
 
+LISTING_SECONDS = 40
+DATED_FILES = 5
+"""Of how many backup files of a guest provd reads the time, besides those that could be the newest."""
+MOST_DATED_FILES = 1000
+"""The length of a command has a limit."""
+
 
 @frozen(kw_only=True)
 class ListedBackup:
@@ -39,8 +50,13 @@ class ListedBackup:
     kind: str
     vmid: int
     at: datetime
-    """Why it cannot be used. Empty if nothing is known against it."""
+    """When it was made, by the clock of the node that has made it."""
+    time_range: TimeRange | None = None
+    """None: `at` is certain."""
+    is_dated: bool = True
+    """False for a file whose header was not read."""
     defect: str
+    """Why it cannot be used. Empty if nothing is known against it."""
     size: int = 0
     is_final: bool = False
     """Whether provd made it before an installation, without the volumes that were not erased."""
@@ -51,6 +67,11 @@ class ListedBackup:
     def storage(self) -> str:
         """The ID of the storage that has the backup."""
         return self.volume.partition(":")[0]
+
+    @property
+    def is_file(self) -> bool:
+        """Whether it is an archive in a directory, and not on a backup server."""
+        return ":backup/vzdump-" in self.volume
 
     @property
     def place(self) -> tuple[str, str]:
@@ -68,9 +89,29 @@ class BackupContent:
     at: datetime | None = None
 
 
-async def read_backups(run: Run, storage: str, vmids: Collection[int]) -> Sequence[ListedBackup]:
-    """List the backups of these guests on a storage. Raises `ClusterFailed`."""
-    output = await output_of(run, shell(_LIST, storage, *map(str, vmids)))
+async def read_backups(
+    run: Run, storage: str, vmids: Collection[int], zone: tzinfo | None = None
+) -> Sequence[ListedBackup]:
+    """List the backups of these guests on a storage, each with its true time. Raises `ClusterFailed`.
+
+    `zone` is the time zone of the guests' node, if that is known.
+    """
+    deadline = trio.current_time() + LISTING_SECONDS
+    listed = _listed(await output_of(run, shell(_LIST, storage, *map(str, vmids))))
+    times = await read_file_times(run, _files_to_date(listed), deadline - trio.current_time())
+    now = clock.now()
+
+    def dated(backup: ListedBackup) -> ListedBackup:
+        if not backup.is_file:
+            return evolve(backup, time_range=range_of(backup.at, now))
+        at, time_range = time_of_file(backup.volume, backup.at, times.get(backup.volume), zone, now)
+        return evolve(backup, at=at, time_range=time_range, is_dated=backup.volume in times)
+
+    return list(map(dated, listed))
+
+
+def _listed(output: str) -> list[ListedBackup]:
+    """Parse the output of `backups.sh`. A file's time is the one in its name, in the reader's time zone."""
     return [
         ListedBackup(
             volume=volume,
@@ -86,6 +127,20 @@ async def read_backups(run: Run, storage: str, vmids: Collection[int]) -> Sequen
         )
         if (name := _NAME.match(volume))
     ]
+
+
+def _files_to_date(listed: Sequence[ListedBackup]) -> list[str]:
+    """Return the volume IDs of the files whose header is worth a read, each guest's newest one first."""
+    newest: dict[int, datetime] = {}
+    counts = Counter[int]()
+    ranks = {}
+    for backup in sorted(listed, key=lambda backup: backup.at, reverse=True):
+        if backup.is_file and not backup.defect:
+            may_be_newest = backup.at >= newest.setdefault(backup.vmid, backup.at) - 2 * WIDEST_ZONES
+            counts[backup.vmid] += 1
+            if may_be_newest or counts[backup.vmid] <= DATED_FILES:
+                ranks[backup.volume] = counts[backup.vmid]
+    return sorted(ranks, key=ranks.__getitem__)[:MOST_DATED_FILES]
 
 
 def _defect(size: str, state: str) -> str:

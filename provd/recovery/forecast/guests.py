@@ -13,6 +13,7 @@ from provd.cluster.dead_node.backup_search import read_ahead
 from provd.cluster.dead_node.boot_disk import boot_disk
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Backup, GuestCondition, MissingRoom, Place, Replica, VolumeCondition
+from provd.domain.guests.copy_time import time_warning
 from provd.domain.guests.data_sources import Source, rank_sources
 from provd.domain.guests.recovery_options import in_older_backups
 from provd.domain.recovery.forecast.result import (
@@ -37,6 +38,7 @@ from provd.recovery.forecast.uncompressed import UncompressedRoom
 from provd.recovery.rescue.candidates import missing_room
 from provd.recovery.rescue.facts import RescueFacts
 from provd.recovery.rescue.sources import backed_up
+from provd.system import clock
 
 Copy = Backup | Replica | None
 
@@ -484,6 +486,8 @@ def _notes(
         yield f"provd does not use {'; '.join(guest.passed_over)}."
     if forecast.way is Way.NONE:
         return
+    if forecast.backup and guest.backup and (doubt := time_warning("backup", guest.backup, clock.now())):
+        yield doubt
     if guest.shares_id_on:
         yield shared_id_advice(listed(guest.shares_id_on))
     if forecast.backup and guest.replica is not None:

@@ -30,6 +30,8 @@ class Option:
     copy: ReachableSource
     losses: tuple[Loss, ...]
     needs_consent: bool
+    is_outdated: bool
+    """Its copy is an outdated backup that the owner has not named."""
     volumes: Sequence[NewVolume]
     drawbacks: tuple[float, ...]
     """The sort key, where lower is better: that of the source on this node, then the missing devices."""
@@ -141,10 +143,12 @@ def _option(
         (disk for disk in affected.stored.disks if disk.key in copy.data.restored),
         key=lambda disk: -disk.size,
     )
+    is_outdated = copy.data.is_outdated(facts.at) and not choice.backup
     return Option(
         copy=copy,
         losses=tuple(Loss(key, ", and ".join(reason), key not in ejected) for key, reason in reasons.items()),
-        needs_consent=bool(unaccepted),
+        needs_consent=bool(unaccepted) or is_outdated,
+        is_outdated=is_outdated,
         volumes=[_new_volume(facts, affected, copy, disk, choice, node) for disk in restored],
         drawbacks=(*copy.data.sort_key(lost), len(unaccepted), len(reasons)),
     )

@@ -14,7 +14,7 @@ from provd.domain.cluster.cluster import Cluster, Guest
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.guests.condition import GuestCondition
-from provd.domain.guests.data_sources import Source, awaited_servers, rank_sources
+from provd.domain.guests.data_sources import RankReason, Source, awaited_servers, rank_sources
 from provd.domain.guests.infrastructure_guests import InfrastructureRole, RoleEvidence
 from provd.domain.guests.migration import Affinity, Migration, Needs
 from provd.domain.recovery.forecast.words import forecast_hint
@@ -141,9 +141,12 @@ def _check_request(facts: RescueFacts, request: RescueRequest) -> None:
         affected = known[choice.vmid]
         if keys := sorted(choice.storages.keys() - {disk.key for disk in affected.stored.disks}):
             raise Invalid(f"{affected.guest.label} has no volume “{one_line(keys[0])}”", "guests")
-        if not choice.backup or (
-            affected.guest.has_moved and (affected.guest.is_whole or affected.guest.runs)
-        ):
+        if choice.from_replica and choice.backup:
+            raise Invalid(f"choose either a backup or the replica of {affected.guest.label}", "guests")
+        is_in_place = affected.guest.has_moved and (affected.guest.is_whole or affected.guest.runs)
+        if choice.from_replica and affected.guest.replica is None and not is_in_place:
+            raise Invalid(f"provd has found no replica of {affected.guest.label}", "guests")
+        if not choice.backup or is_in_place:
             continue
         if affected.guest.is_whole:
             raise Invalid(
@@ -198,8 +201,12 @@ def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, .
 
 
 def _settled(facts: RescueFacts, request: RescueRequest) -> dict[int, PlannedGuest]:
-    """Return the rows of the guests that need no place: done, left out, or not in a confirmed plan."""
-    rows = {guest.vmid: row for guest in facts.guests if (row := explain.settled(guest, request))}
+    """Return the rows of the guests that need no place: done, left out, undecided, or not confirmed."""
+    rows = {
+        guest.vmid: row
+        for guest in facts.guests
+        if (row := explain.settled(guest, request) or _undecided(facts, guest, request.choice(guest.vmid)))
+    }
     if request.only_chosen:
         chosen = {*rows, *(choice.vmid for choice in request.guests)}
         free = (
@@ -214,6 +221,17 @@ def _settled(facts: RescueFacts, request: RescueRequest) -> dict[int, PlannedGue
             if guest.vmid not in chosen
         }
     return rows
+
+
+def _undecided(facts: RescueFacts, affected: AffectedGuest, choice: GuestChoice) -> PlannedGuest | None:
+    """Return the row for a guest whose source only the owner can choose, or None if provd can."""
+    if choice.backup or choice.from_replica:
+        return None
+    everyone = [guest.vmid for guest in facts.guests]
+    sources = reachable_sources(facts, affected, everyone, everyone, without=choice.without)
+    if sources and sources[0].data.reason is RankReason.UNORDERED:
+        return explain.undecided(facts, affected, sources[0].data)
+    return None
 
 
 def _plan_guests(
@@ -308,6 +326,9 @@ def _candidate(
             for source in reachable_sources(facts, affected, coming, whole)
             if source.data.kind is Source.BACKUP
         ]
+    elif choice.from_replica and not affected.guest.is_whole:
+        found = reachable_sources(facts, affected, coming, whole, takes_old_replica=True)
+        sources = [source for source in found if source.data.kind is Source.REPLICA]
     elif request.only_chosen and choice.target:
         sources = _confirmed_copies(facts, affected, choice, coming, whole)
     else:

@@ -1,5 +1,6 @@
 """What the plan of a rescue says about each guest, and what the owner can do for one that stays."""
 
+import shlex
 from collections.abc import Iterator, Sequence
 
 from attrs import evolve
@@ -9,7 +10,8 @@ from provd.cluster.guests.move_config import STALE_LOCKS
 from provd.cluster.guests.restore_volumes.sizes import is_subvolume, stays_subvolume
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import GuestCondition, Place
-from provd.domain.guests.data_sources import Doubt, Source
+from provd.domain.guests.copy_time import how_old, time_warning
+from provd.domain.guests.data_sources import ORDER_DOUBTS, Doubt, RankedSource, Source
 from provd.domain.guests.infrastructure_guests import HOLD_DATA, RoleEvidence
 from provd.domain.guests.recovery_options import RESTORE_BY_HAND, in_older_backups
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
@@ -68,6 +70,22 @@ def unconfirmed(affected: AffectedGuest, possible: PlannedGuest) -> PlannedGuest
     return _row(affected, Verdict.CANNOT_COME, UNCONFIRMED, "Start the rescue again.")
 
 
+def undecided(facts: RescueFacts, affected: AffectedGuest, best: RankedSource) -> PlannedGuest:
+    """Return the row for a guest that stays because provd cannot tell which of its copies is the newest."""
+    guest = affected.guest
+    sentences = [doubt.value for doubt in best.doubts if doubt in ORDER_DOUBTS]
+    for what, copy in (("backup", guest.backup), ("replica", guest.replica)):
+        if copy is not None:
+            sentences += [f"Its {what} is {how_old(copy.at, facts.at)}.", time_warning(what, copy, facts.at)]
+    backups = filter(None, (guest.backup.volume if guest.backup else "", guest.may_be_newer))
+    options = [f"--backup {shlex.quote(f'{guest.vmid}={volume}')}" for volume in backups]
+    options += [f"--from-replica {guest.vmid}"] if guest.replica is not None else []
+    commands = " or ".join(f"`provd host rescue {facts.node.lower()} {option}`" for option in options)
+    advice = f"Choose its source in the dialog, or run {commands}."
+    row = _row(affected, Verdict.CANNOT_COME, " ".join(filter(None, sentences)), advice)
+    return evolve(row, is_undecided=True)
+
+
 def without_place(facts: RescueFacts, affected: AffectedGuest, place: Placement) -> PlannedGuest:
     """Return the row for a guest that no node can take, with the reason and advice."""
     choices = "another node or backup" if affected.backups[1:] else "another node"
@@ -99,6 +117,8 @@ def without_source(facts: RescueFacts, affected: AffectedGuest, request: RescueR
             advice += f" Until then, you can restore {guest.backup.volume} under a new ID in Proxmox VE."
     elif request.choice(affected.vmid).backup:
         advice = "Choose another backup, or none."
+    elif request.choice(affected.vmid).from_replica:
+        advice = "It cannot start from its replica, so let provd choose its source."
     elif awaited:
         advice = f"Its disks in {facts.node} can be reached again after {replace}."
     elif any(volume.place is Place.UNREACHABLE for volume in guest.volumes):
@@ -141,8 +161,13 @@ def placed(
             f"It overcommits: at its full size, {', and '.join(place.shortages)}. "
             "If that runs out, other guests there can crash or lose data."
         )
+    advice = (
+        "To restore that old backup, confirm it in the dialog, add `--accept-old-backup`, or name it in "
+        f"`backup` in the API. For the replica, add `--from-replica {affected.vmid}`."
+    )
     return evolve(
-        _row(affected, verdict, " ".join(notes)),
+        _row(affected, verdict, " ".join(notes), advice if option.is_outdated else ""),
+        has_outdated_backup=option.is_outdated,
         source=copy.data.kind,
         target=place.target,
         data_at=copy.data.at,
@@ -189,6 +214,10 @@ def _about_copy(
     if guest.replica is not None and Doubt.NEWER_REPLICA in copy.data.doubts:
         lacks = f", which lacks {listed(guest.replica_lacks)}" if guest.replica_lacks else ""
         yield f"{guest.replica.node} has a newer replica{lacks}."
+    yield from (doubt.value for doubt in copy.data.doubts if doubt in ORDER_DOUBTS)
+    dated = guest.replica if copy.data.kind is Source.REPLICA else guest.backup
+    if dated is not None and copy.data.at and (doubt := time_warning(copy.data.kind, dated, facts.at)):
+        yield doubt
     for disk in affected.stored.disks:
         if storages.get(disk.key, disk.storage) != disk.storage:
             yield f"It gets {disk.key} on the storage {storages[disk.key]}."
@@ -221,6 +250,7 @@ def _row(affected: AffectedGuest, verdict: Verdict, message: str, advice: str = 
         message=message,
         advice=advice,
         backups=tuple(backups)[:BACKUPS_OFFERED],
+        has_replica=affected.guest.replica is not None,
     )
 
 

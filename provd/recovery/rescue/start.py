@@ -69,7 +69,13 @@ class Rescues:
             return await self.operations.start(host_id, Kind.RESCUE, by, options)
         request = RescueRequest(
             guests=tuple(
-                GuestChoice(vmid=order.vmid, target=order.target, backup=order.backup, without=order.without)
+                GuestChoice(
+                    vmid=order.vmid,
+                    target=order.target,
+                    backup=order.backup,
+                    from_replica=order.action is GuestAction.REPLICA,
+                    without=order.without,
+                )
                 for order in moved
             ),
             old_system_is_off=orders.old_system_is_off,

@@ -7,12 +7,13 @@ from attrs import evolve, field, frozen
 
 from provd.cluster.dead_node.is_dead import OLD_SYSTEM
 from provd.domain.checks import Check
+from provd.domain.guests.copy_time import how_old
 from provd.domain.guests.data_sources import Source
 from provd.domain.guests.last_guests import LastGuest
 from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, NodeForecast, Origin, Way
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, Verdict, real_losses
-from provd.domain.text.wording import age, listed
+from provd.domain.text.wording import listed
 from provd.recovery.replace.checks import QUORUM
 
 _KEEP = "Keep the old disk."
@@ -121,6 +122,8 @@ def _from_plan(
 ) -> OutageRow:
     """Return the row for a guest of a rescue plan: its source, losses, notes and the label of its button."""
     row = OutageRow(vmid=guest.vmid, label=guest.label)
+    if guest.is_undecided:
+        return evolve(row, warning="Choose its source in the rescue.", why=f"{guest.message} {guest.advice}")
     if guest.verdict is Verdict.CANNOT_COME:
         return evolve(row, warning=f"Cannot be rescued. {_KEEP}", why=f"{guest.message} {guest.advice}")
     if guest.source is None:
@@ -141,6 +144,8 @@ def _from_plan(
         notes += [f"Comes after {servers}.", guest.message]
     elif guest.verdict is Verdict.BY_HA:
         notes.append("HA is about to recover it.")
+    elif guest.has_outdated_backup:
+        notes.append(guest.message)
     elif guest.source is Source.SHARED and not guest.has_real_loss:
         notes.append("Keeps its data.")
     if not starts and guest.verdict is not Verdict.BY_HA:
@@ -166,7 +171,7 @@ def _targets_with_dependencies(guest: PlannedGuest, guests: Mapping[int, Planned
 
 def _with_age(source: str, data_at: datetime | None, at: datetime) -> str:
     """Append the age of the data to the name of its source, like `Replica, 5 min old`, if it is known."""
-    return f"{source}, {age(data_at, at)} old" if data_at else source
+    return f"{source}, {how_old(data_at, at)}" if data_at else source
 
 
 def _missing_parts_text(keys: Collection[str]) -> str:

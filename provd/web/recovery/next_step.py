@@ -1,7 +1,7 @@
 """The API for the next step of a node's recovery."""
 
 from collections.abc import Sequence
-from typing import TypedDict
+from typing import Literal, TypedDict
 
 from attrs import evolve
 from quart import Blueprint
@@ -20,7 +20,9 @@ from provd.recovery.next_step.decide import (
     next_step,
 )
 from provd.status.recovery import recovery_facts
-from provd.store.cluster import way_back
+from provd.store import unfinished_steps
+from provd.store.cluster import paused_replication, way_back
+from provd.store.database import Db
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import OperationView, operation_view
 from provd.web.recovery.failback import ReturnView, plan_failback
@@ -56,6 +58,8 @@ class NextStepView(TypedDict):
     failback: ReturnView
     """The plan of a return. It is empty unless the node is online."""
     has_unfinished_steps: bool
+    unfinished_replication: Literal["paused", "copying"] | None
+    """Set if only replication is unfinished, which provd resumes by itself. `copying`: its jobs are back."""
 
 
 async def _check(parts: Parts, host_id: HostId, request: NextStepRequest) -> NextStepView:
@@ -96,7 +100,20 @@ async def _check(parts: Parts, host_id: HostId, request: NextStepRequest) -> Nex
         "guests": [task_view(task, facts.name, facts.with_old_volumes) for task in facts.open_tasks],
         "failback": failback,
         "has_unfinished_steps": facts.has_unfinished_steps,
+        "unfinished_replication": parts.store.read(lambda db: _unfinished_replication(db, host_id)),
     }
+
+
+def _unfinished_replication(db: Db, host_id: HostId) -> Literal["paused", "copying"] | None:
+    """Return how far the replication of the host's guests is back, or None unless only that is unfinished."""
+    steps = unfinished_steps.steps(db, host_id)
+    paused = {
+        unfinished_steps.paused_replication_step(vmid): guest
+        for vmid, guest in paused_replication.by_guest(db).items()
+    }
+    if not steps or not steps <= paused.keys():
+        return None
+    return "copying" if all(paused[step].copying and not paused[step].jobs for step in steps) else "paused"
 
 
 def _order_view(order: GuestOrder) -> RecommendedOrderView:

@@ -6,11 +6,12 @@ from typing import Annotated, TypedDict
 from quart import Blueprint, Response, g, request
 
 from provd.domain.checks import Result
+from provd.domain.guests.copy_time import how_old
 from provd.domain.guests.data_sources import Source
 from provd.domain.hosts import HostId
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Verdict
 from provd.domain.text.labels import check_words
-from provd.domain.text.wording import age, counted, listed
+from provd.domain.text.wording import counted, listed
 from provd.parts import Parts
 from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view
 from provd.web.http.endpoints import Accepted, endpoint
@@ -47,7 +48,9 @@ class PlannedGuestView(TypedDict):
     label: str
     """The guest as Proxmox VE names it."""
     verdict: Verdict
-    """With `needs_consent`, it comes only if the request names its losses in `without`."""
+    """With `needs_consent`, it comes only if the request names its losses in `without`, or its
+    outdated backup in `backup`.
+    """
     summary: str
     """Its target, its source and the age of its data, in a few words."""
     message: str
@@ -63,6 +66,11 @@ class PlannedGuestView(TypedDict):
     starts: bool
     needs_overcommit: bool
     """It only fits if the request sets its `overcommit`."""
+    has_outdated_backup: bool
+    """Its backup is old, and not newer than its replica. It only comes if the request names that `backup`."""
+    is_undecided: bool
+    """provd cannot tell which copy is the newest. It only comes with `backup` or `from_replica`."""
+    has_replica: bool
     targets: Sequence[str]
     """The nodes that could take it."""
     backups: Sequence[BackupChoiceView]
@@ -72,6 +80,7 @@ class ConfirmedGuestView(TypedDict):
     vmid: int
     target: str
     backup: str
+    from_replica: bool
     without: Sequence[str]
     storages: Mapping[str, str]
     overcommit: bool
@@ -147,6 +156,7 @@ def rescue_view(plan: RescuePlan) -> RescueView:
                     "vmid": guest.vmid,
                     "target": guest.target,
                     "backup": guest.backup,
+                    "from_replica": guest.from_replica,
                     "without": guest.without,
                     "storages": guest.storages,
                     "overcommit": guest.overcommit,
@@ -168,13 +178,16 @@ def _conclusion(plan: RescuePlan) -> str:
     if blocking := dict.fromkeys(check_words(check.name) for check in plan.checks if check.blocks):
         return f"The rescue is blocked ({', '.join(blocking)})."
     coming = plan.accepted()
-    stuck = [guest.label for guest in plan.guests if guest.verdict is Verdict.CANNOT_COME]
+    undecided = [guest.label for guest in plan.guests if guest.is_undecided]
+    staying = (guest.label for guest in plan.guests if guest.verdict is Verdict.CANNOT_COME)
+    stuck = [label for label in staying if label not in undecided]
     partly = sum(guest.has_real_loss for guest in plan.guests)
     losses = f", {partly} of them with losses" if partly else ""
     sentences = [
         "provd gives the cluster its quorum back." if plan.lowers_votes else "",
         f"{counted(coming, 'guest')} can be rescued{losses}." if coming else "",
         f"{listed(stuck)} cannot be rescued." if stuck else "",
+        f"Choose the source of {listed(undecided)}." if undecided else "",
     ]
     if plan.old_data and not coming:
         verb = "discards" if plan.request.discard_old_data else "keeps"
@@ -184,12 +197,14 @@ def _conclusion(plan: RescuePlan) -> str:
 
 def _summary(guest: PlannedGuest, plan: RescuePlan) -> str:
     """Return a guest's planned rescue in a few words (target, source, data age), or why it is not rescued."""
+    if guest.is_undecided:
+        return "needs your choice of its source"
     if guest.verdict in _STAYS:
         return _STAYS[guest.verdict]
     words = [f"to {guest.target}"]
     words.append("with its own disks" if guest.source is Source.SHARED else f"from a {guest.source}")
     if guest.data_at is not None:
-        words.append(f"{age(guest.data_at, plan.at)} old")
+        words.append(how_old(guest.data_at, plan.at))
     if guest.after:
         labels = {other.vmid: other.label for other in plan.guests}
         words.append("after " + " and ".join(labels.get(vmid, f"guest {vmid}") for vmid in guest.after))
@@ -217,6 +232,9 @@ def _guest_view(guest: PlannedGuest, plan: RescuePlan) -> PlannedGuestView:
         "after": guest.after,
         "starts": guest.starts,
         "needs_overcommit": guest.needs_overcommit,
+        "has_outdated_backup": guest.has_outdated_backup,
+        "is_undecided": guest.is_undecided,
+        "has_replica": guest.has_replica,
         "targets": guest.targets,
         "backups": [{"volume": backup.volume, "at": rfc3339(backup.at)} for backup in guest.backups],
     }

@@ -155,6 +155,7 @@ def _node(world: World, home: Homelab, name: str) -> Machine:
     make_existing_node(machine, name, root_password=world.password, filesystem=home.system)
     write_network(machine, machine.ip, home.vlan)
     (machine.root / "etc/resolv.conf").write_text(f"search home.arpa\nnameserver {ADDRESSES['names']}\n")
+    (machine.root / "etc/timezone").write_text(f"{home.zone_of(name)}\n")
     if home.other_ssh_port:
         (machine.root / "etc/ssh/sshd_config.d").mkdir(exist_ok=True)
         (machine.root / "etc/ssh/sshd_config.d/port.conf").write_text(f"Port {machine.ssh_port}\n")

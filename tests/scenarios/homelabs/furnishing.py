@@ -67,11 +67,12 @@ def furnish(state: ClusterState, home: Homelab, now: int) -> list[float]:
         data.work(state, now - age)
         for drawn, guest in guests.items():
             for backup in (backup for backup in drawn.backups if backup.age == age):
-                _back_up(state, guest, backup, now - age)
+                _back_up(state, home, guest, backup, now)
+            dated = now - age + home.clock_ahead_on(guest.node)
             if drawn.replica and drawn.replica_age == age:
-                _replicate(state, guest, drawn, drawn.replica, now - age)
+                _replicate(state, guest, drawn, drawn.replica, dated)
             if drawn.second_replica and drawn.replica_age + _SECOND_JOB_LAG == age:
-                _replicate(state, guest, drawn, drawn.second_replica, now - age)
+                _replicate(state, guest, drawn, drawn.second_replica, dated)
     for name, node in home.full:
         contents.storage_of(state, name).free[node] = 1 << 20
     return sorted(now - age for age in ages)
@@ -130,12 +131,14 @@ def _add_disk(state: ClusterState, guest: Guest, disk: generator.Disk) -> str:
     return f"{volid}{'' if disk.is_backed_up else ',backup=0'},size={disk.size}G"
 
 
-def _back_up(state: ClusterState, guest: Guest, backup: generator.Backup, at: int) -> None:
+def _back_up(state: ClusterState, home: Homelab, guest: Guest, backup: generator.Backup, now: int) -> None:
     config = dict(guest.config)
     shelf = contents.storage_of(state, backup.storage)
     if backup.lacks:
         config[backup.lacks] = config[backup.lacks].replace(",backup=1", "") + ",backup=0"
-    shelf.backup_details[backups.add(shelf, guest, at, is_compressed=True)]["config"] = config
+    clock = {"zone": home.zone_of(guest.node), "clock_ahead": home.clock_ahead_on(guest.node)}
+    volume = backups.add(shelf, guest, now - backup.age, is_compressed=True, **clock)
+    shelf.backup_details[volume] |= {"config": config} | ({"modified": now} if backup.was_copied else {})
     contents.realize(state)
 
 

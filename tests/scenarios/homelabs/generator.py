@@ -8,6 +8,14 @@ HOUR = 3600
 DAY = 86400
 SERVED = {"files": "files", "pbs": "keeper"}
 """The storages that a guest can serve, and the name of that guest."""
+ZONES = (
+    "Europe/Berlin",
+    "America/Los_Angeles",
+    "Australia/Lord_Howe",
+    "Asia/Kathmandu",
+    "Pacific/Kiritimati",
+)
+"""The first three have daylight saving time."""
 
 
 @frozen
@@ -27,6 +35,8 @@ class Backup:
     """Seconds."""
     lacks: str = ""
     """The key of a disk that was excluded at that time."""
+    was_copied: bool = False
+    """Its file has a new modification time."""
 
 
 @frozen(kw_only=True)
@@ -81,12 +91,22 @@ class Homelab:
     """In the name of the NAS's share."""
     is_cluster_of_one: bool = False
     """The owner lets provd make the only node a cluster. Otherwise it stays standalone."""
+    zones: tuple[tuple[str, str], ...] = ()
+    """The nodes that do not have UTC, each with its time zone."""
+    clock_ahead: int = 0
+    """The seconds by which the victim's clock was wrong when it made its backups and replicas."""
 
     def guest(self, name: str) -> Guest | None:
         return next((guest for guest in self.guests if guest.name == name), None)
 
     def loses(self, name: str) -> bool:
         return any((guest.name, guest.node) == (name, self.victim) for guest in self.guests)
+
+    def zone_of(self, node: str) -> str:
+        return dict(self.zones).get(node, "UTC")
+
+    def clock_ahead_on(self, node: str) -> int:
+        return self.clock_ahead if node == self.victim else 0
 
     @property
     def loses_provd(self) -> bool:
@@ -127,8 +147,20 @@ def draw(seed: int) -> Homelab:
     names = [name for name, exists in servers.items() if exists]
     names += [f"app{n}" for n in range(dice.randint(2, 4))]
     vmids = dice.sample(range(100, 130), len(names))
+    guests = tuple(_guest(dice, home, *identity) for identity in zip(vmids, names, strict=True))
+    return _with_clocks(_Dice(f"clocks {seed}"), evolve(home, guests=guests))
+
+
+def _with_clocks(dice: _Dice, home: Homelab) -> Homelab:
+    def copied(guest: Guest) -> Guest:
+        backups = (evolve(backup, was_copied=dice.chance(0.2)) for backup in guest.backups)
+        return evolve(guest, backups=tuple(backups))
+
     return evolve(
-        home, guests=tuple(_guest(dice, home, *identity) for identity in zip(vmids, names, strict=True))
+        home,
+        zones=tuple((node, dice.choice(ZONES)) for node in home.nodes if dice.chance(0.5)),
+        clock_ahead=dice.choice([-3 * HOUR, -600, 1200, 2 * HOUR]) if dice.chance(0.2) else 0,
+        guests=tuple(map(copied, home.guests)),
     )
 
 

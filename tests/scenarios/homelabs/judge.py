@@ -14,7 +14,7 @@ from attrs import frozen
 from deploy.lab.cluster.state import ClusterState, Guest
 from scenarios.homelabs import surviving_data
 from scenarios.homelabs.data import Mark, held_by, mark_in, places
-from scenarios.homelabs.generator import DAY
+from scenarios.homelabs.generator import DAY, Homelab
 
 Json = dict[str, Any]
 PROMISING = ("rescue", "replacement", "server")
@@ -30,6 +30,8 @@ class Judge:
     """The guests in the scenario that has happened."""
     survived: surviving_data.SurvivingData
     reachable: surviving_data.SurvivingData
+    home: Homelab | None = None
+    """It has the wrong clocks by which copies are dated."""
 
     @classmethod
     def at_death(
@@ -64,6 +66,17 @@ class Judge:
             if said["way"] == "none" and all(self.reachable.of(guest.vmid, key) for key in places(guest)):
                 yield f"false loss: all volumes of {guest.vmid} are left"
 
+    def older_sources(self) -> Iterator[str]:
+        """A rescue takes no backup if a replica within reach has newer data of all its volumes."""
+        for guest in self.home.guests if self.home else ():
+            said = self.forecast.get(guest.vmid, {"way": ""})
+            restored = [volume for volume in said.get("volumes", ()) if volume["origin"] == "backup"]
+            is_replicated = guest.replica and all(disk.place in ("tank", "local-zfs") for disk in guest.disks)
+            if said["way"] == "rescue" and restored and is_replicated and guest.replica != self.home.victim:
+                written = self._written_by(restored[0]["data_at"], guest.node)[0]
+                if written < self.writes[-2] - guest.replica_age and said["target"] == guest.replica:
+                    yield f"older source: {guest.vmid} gets a backup, although its replica is newer"
+
     def broken_promises(self, state: ClusterState, *, after_rescue: bool = False) -> Iterator[str]:
         """A guest that the forecast does not name has to go on as it was."""
         for old in self.before.guests:
@@ -81,7 +94,7 @@ class Judge:
                 volume for volume in said["volumes"] if _is_saved(volume) and volume["key"] not in behind
             ):
                 key = volume["key"]
-                right = [Mark(old.vmid, key, at) for at in self._written_by(volume["data_at"])]
+                right = [Mark(old.vmid, key, at) for at in self._written_by(volume["data_at"], old.node)]
                 # An unused disk only has to exist.
                 found = (
                     surviving_data.on_disks(state).volumes if key.startswith("unused") else {held.get(key)}
@@ -121,11 +134,13 @@ class Judge:
         )
         return {mark_in(data) for details in found for data in details["data"].values()}
 
-    def _written_by(self, data_at: str | None) -> list[float]:
+    def _written_by(self, data_at: str | None, node: str) -> list[float]:
         """Proxmox VE dates a copy in whole seconds. The last write comes after all copies."""
         if data_at is None:
             return [self.writes[-1]]
-        at = datetime.fromisoformat(data_at).timestamp()
+        at = datetime.fromisoformat(data_at).timestamp() - (
+            self.home.clock_ahead_on(node) if self.home else 0
+        )
         earlier = self.writes[:-1]
         last = max((written for written in earlier if written <= at), default=at)
         return [last, *(written for written in earlier if at < written < at + 1)]

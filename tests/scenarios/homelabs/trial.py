@@ -2,6 +2,8 @@
 
 from pathlib import Path
 
+from attrs import evolve
+
 from scenarios.homelabs.builder import build
 from scenarios.homelabs.generator import Homelab
 from scenarios.homelabs.judge import Judge, doubles
@@ -41,8 +43,8 @@ async def _live_through(owner: Owner, found: list[str]) -> None:
     site.work()
     before = cluster.read()
     await site.kill()
-    judge = Judge.at_death(before, cluster.read(), site.writes, guests)
-    found += judge.false_forecasts(home.victim)
+    judge = evolve(Judge.at_death(before, cluster.read(), site.writes, guests), home=home)
+    found += [*judge.false_forecasts(home.victim), *judge.older_sources()]
     await owner.world.nursery.start(site.run_ha)
 
     if home.loses_provd:

@@ -1,10 +1,11 @@
 """`vzdump`, `qmrestore` and `pct restore` (pve-manager 9.2, qemu-server 9.2, pve-container 6.1)."""
 
 import re
-import time
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
+from zoneinfo import ZoneInfo
 
 from attrs import evolve
 
@@ -24,6 +25,7 @@ from deploy.lab.cluster.node.machine import Machine
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Guest, Storage
 from deploy.lab.cluster.storage import contents, space
+from deploy.lab.machine import clock
 from deploy.lab.runtime import true_time
 
 STUB_WITH_IDENTITY = (
@@ -53,7 +55,14 @@ def vzdump(machine: Machine, words: list[str]) -> int:
             require_unlocked(guest)
             if guest.lost:
                 raise Refused(f"ERROR: Backup of VM {guest.vmid} failed - no such volume '{guest.lost[0]}'")
-            volid = add(storage, guest, true_time(), is_compressed=options.get("compress") == "zstd")
+            volid = add(
+                storage,
+                guest,
+                true_time(),
+                is_compressed=options.get("compress") == "zstd",
+                zone=clock.zone_of(machine.root),
+                clock_ahead=clock.seconds_ahead(machine.root),
+            )
             if notes := options.get("notes-template"):
                 storage.backup_details[volid]["notes"] = notes.replace("{{guestname}}", guest.name)
             name = volid.partition("/")[2]
@@ -75,14 +84,45 @@ def _skip_foreign_files(state: ClusterState, guest: Guest, details: dict[str, An
             details["data"][key] = f"a part of {volume.data}"
 
 
-def add(storage: Storage, guest: Guest, at: float, *, is_compressed: bool) -> str:
-    """Returns the volume ID of a new backup."""
+def add(
+    storage: Storage, guest: Guest, at: float, *, is_compressed: bool, zone: str = "UTC", clock_ahead: int = 0
+) -> str:
+    """Add a backup that a node with this zone and clock makes at the true time `at`. Return its volume ID.
+
+    Its details have that `zone`. A share has the true time, which is in `modified` and may be in `header`.
+    """
     ending = ".zst" if is_compressed and storage.type != "pbs" else ""
-    while (volid := _name(storage, guest, at) + ending) in storage.backups:
+    while (volid := _name(storage, guest, at + clock_ahead, zone) + ending) in storage.backups:
         at += 1
-    storage.backups[volid] = at
-    storage.backup_details[volid] = {} if contents.is_shared(storage) else {"node": guest.node}
+    storage.backups[volid] = at + clock_ahead
+    place: dict[str, Any] = {"modified": at} if contents.is_shared(storage) else {"node": guest.node}
+    if guest.type == "lxc" and storage.type == "nfs":  # vzdump writes the first file of the archive there.
+        place["header"] = at
+    storage.backup_details[volid] = place | {"zone": zone}
     return volid
+
+
+def listed_time(state: ClusterState, node: str, storage: Storage, volid: str) -> int:
+    """Return a backup's `ctime` on this node, which reads the time in a file's name in its own zone."""
+    at = storage.backups[volid]
+    if storage.type == "pbs":
+        return int(at)
+    root = state.nodes[node].root if node in state.nodes else None
+    named = datetime.fromtimestamp(at, ZoneInfo(storage.backup_details.get(volid, {}).get("zone", "UTC")))
+    return int(
+        named.replace(tzinfo=ZoneInfo(clock.zone_of(Path(root)) if root else "UTC"), fold=0).timestamp()
+    )
+
+
+def times_script(machine: Machine, words: list[str]) -> int:
+    """provd's Perl program that reads the header of each backup file."""
+    state = cluster_of(machine).read()
+    for volid in words[words.index("--") + 1 :]:
+        storage = contents.storage_of(state, volid)
+        if (details := visible(storage, machine.read().hostname).get(volid)) is not None:
+            at = storage.backups[volid]
+            print(int(details.get("header", at)), int(details.get("modified", at)), volid, sep="\t")
+    return 0
 
 
 def _prune(storage: Storage, guest: Guest, retention: str) -> None:
@@ -111,10 +151,11 @@ def zstd(machine: Machine, words: list[str]) -> int:
     return 0
 
 
-def _name(storage: Storage, guest: Guest, at: float) -> str:
+def _name(storage: Storage, guest: Guest, at: float, zone: str) -> str:
     name = f"vzdump-{guest.type}-{guest.vmid}-%Y_%m_%d-%H_%M_%S.{'tar' if guest.type == 'lxc' else 'vma'}"
     name = f"{noun(guest).lower()}/{guest.vmid}/%FT%TZ" if storage.type == "pbs" else name
-    return time.strftime(f"{storage.storage}:backup/{name}", time.gmtime(at))
+    moment = datetime.fromtimestamp(at, ZoneInfo("UTC" if storage.type == "pbs" else zone))
+    return moment.strftime(f"{storage.storage}:backup/{name}")
 
 
 def extract_config(state: ClusterState, node: str, backup: str) -> str:

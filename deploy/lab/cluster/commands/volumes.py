@@ -24,7 +24,7 @@ def content(state: ClusterState, node: str, storage: Storage) -> list[dict[str, 
     return [
         *(_volume_row(state, volume) for volume in contents.on_storage(state, node, storage.storage)),
         *(
-            _backup_row(volid, storage.backups[volid], details)
+            _backup_row(volid, backups.listed_time(state, node, storage, volid), details)
             for volid, details in backups.visible(storage, node).items()
         ),
     ]

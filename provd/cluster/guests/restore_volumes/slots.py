@@ -31,7 +31,7 @@ def backup_of(guest: StoredGuest, listed: ListedBackup, content: BackupContent) 
         for volume in content.config.volumes()
     )
     holds = frozenset(slots[key] for key in content.holds & slots.keys())
-    return Backup(listed.volume, listed.at, holds, volumes, listed.size)
+    return Backup(listed.volume, listed.at, holds, volumes, listed.size, listed.time_range)
 
 
 def _path(config: GuestConfig, volume: Volume) -> str:

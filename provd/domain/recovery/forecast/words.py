@@ -5,6 +5,7 @@ from datetime import datetime
 
 from attrs import evolve
 
+from provd.domain.guests.copy_time import TOLERANCE
 from provd.domain.guests.recovery_options import in_older_backups
 from provd.domain.recovery.forecast.gaps import risk_of
 from provd.domain.recovery.forecast.result import (
@@ -179,6 +180,8 @@ def data_age(guest: GuestForecast, at: datetime) -> str:
     """
     if guest.way is Way.NONE:
         return "Unknown" if guest.origin is Origin.UNKNOWN else "Lost"
+    if guest.data_at and guest.data_at > at + TOLERANCE:
+        return "Unknown"
     return age(guest.data_at, at) if guest.data_at else "Current"
 
 

@@ -159,3 +159,30 @@ def test_the_page_keeps_and_later_deletes_the_old_data_of_a_guest_that_ha_has_st
         page.get_by_role("button", name="Delete the old one").click()
         expect(page.locator("#return-verdict")).to_have_text("Nothing is left to do.")
         assert [volume.volid for volume in contents.owned_by(lab.world.cluster.read(), "pve3", 100)] == [disk]
+
+
+def test_the_owner_chooses_between_copies_whose_order_is_in_doubt(tmp_path, visit, screenshots):
+    with open_homelab(tmp_path / "lab", trusted=True) as lab:
+        lab.start()
+        let_one_of_two_die(lab)
+        disk = "tank:vm-102-disk-0"
+        with lab.world.cluster.edit() as state:
+            state.storages.append(Storage(storage="tank", type="zfspool"))
+            contents.storage_of(state, "nas").backup_details[NEW]["modified"] = time.time() - 3 * 3600
+            [photos] = (guest for guest in state.guests if guest.vmid == 102)
+            photos.config["scsi0"] = f"{disk},size=8G"
+            photos.replicas = {"pve1": {disk: int(time.time()) - 2 * 3600}}
+            state.replication.append(ReplicationJob(id="102-0", guest=102, source="pve2", target="pve1"))
+        lab.call("POST", "/api/cluster")
+        page = visit(lab, motion="reduce")
+        open_page(page, "/")
+        page.locator("[data-concern=offline]").get_by_role("link").click()
+        expect(page.locator("#outage-plan [data-guest='102']")).to_contain_text("Choose its source")
+        page.get_by_role("button", name="Rescue all…").click()
+        row = page.locator("#rescue-row-102")
+        expect(row).to_contain_text("cannot tell whether its backup or its replica is newer")
+        screenshots.observe(page, "a source in doubt")
+        row.get_by_label("Backup for 102").select_option(NEW)
+        expect(row).to_contain_text("from a backup")
+        row.get_by_label("Use the replica of 102").check()
+        expect(row).to_contain_text("from a replica, 2 h old")

@@ -13,6 +13,7 @@ from provd.cluster.dead_node.guests import read_recoveries
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.errors import SshFailed
 from provd.proxmox.read.probe import ClusterObservation
+from support import backup_headers
 from support.fake_root import FakeRoot
 
 NOW = int(SURVEY.at.timestamp())
@@ -64,6 +65,8 @@ class Lab:
             {"ctime": NOW - hours * 3600, "notes": '"size":0', "size": 9, "volid": volume} | row
         )
         self.answer(f"storage/{storage}/contentbackup", self.backups)
+        for node in self.nodes.values():
+            backup_headers.put_times(node, self.backups)
         if config:
             self.answer(f"vzdump/extractconfig{volume}", config)
         return volume
@@ -99,6 +102,7 @@ def lab(tmp_path):
         for program, body in {
             "hostname": f"echo {name}.example.org",
             "pvesh": PVESH,
+            "perl": backup_headers.PERL,
             "zfs": "",
             "findmnt": "echo ext4",
         }.items():

@@ -16,6 +16,7 @@ from provd.cluster.guests.backup_age import require_planned_age, warn_of_unread_
 from provd.cluster.guests.restore_steps import chosen_orders
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.condition import Backup, GuestCondition, Place, Replica, VolumeCondition
+from provd.domain.guests.copy_time import TimeRange
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.guest_orders import finding_of
 from provd.domain.operations import Kind
@@ -145,22 +146,25 @@ async def test_a_newer_replica_still_counts_when_it_cannot_be_read(parts, shown,
 
 
 @pytest.mark.parametrize("is_still_found", [False, True])
-@pytest.mark.parametrize(
-    ("backup_shift", "replica_hours", "stops"),
-    [(2, 1, True), (-2, -1, True), (2, -1, False), (-2, -3, False)],
-)
-async def test_a_replica_must_be_older_than_the_backup_in_the_time_zones_of_both_nodes(
-    parts, is_still_found, backup_shift, replica_hours, stops
+@pytest.mark.parametrize(("replica_hours", "stops"), [(-1, True), (-3, False)])
+async def test_a_replica_must_be_older_than_each_time_that_the_backup_can_have(
+    parts, is_still_found, replica_hours, stops
 ):
     replica = evolve(REPLICATED.replica, at=SHOWN + timedelta(hours=replica_hours))
     seen = None if is_still_found else SeenReplica("pve2", int(replica.at.timestamp()), ("scsi1",))
     shown = ShownBackup("nas:shown", int(SHOWN.timestamp()), 0)
     context = await replacement(parts, shown=shown, replica=seen)
-    shifted = evolve(REPLICATED.backup, at=SHOWN + timedelta(hours=backup_shift))
-    found = evolve(REPLICATED, replica=replica if is_still_found else None, backup=shifted)
-    warning = r"may be newer.*time zones, so provd may recommend the older"
-    with pytest.raises(ClusterFailed, match=warning) if stops else nullcontext():
-        require_planned_age(context, found, shifted)
+    doubtful = evolve(REPLICATED.backup, time_range=TimeRange(SHOWN - timedelta(hours=2), SHOWN))
+    found = evolve(REPLICATED, replica=replica if is_still_found else None, backup=doubtful)
+    with pytest.raises(ClusterFailed, match="may be newer") if stops else nullcontext():
+        require_planned_age(context, found, doubtful)
+
+
+async def test_a_backup_that_no_plan_has_shown_must_be_the_newest_beyond_doubt(parts):
+    context = await replacement(parts, shown=ShownBackup("nas:shown", int(SHOWN.timestamp())))
+    found = guest(100, backup=backup("usb:new", 2), may_be_newer="nas:shown")
+    with pytest.raises(ClusterFailed, match="may have newer data than usb:new"):
+        require_planned_age(context, found, found.backup)
 
 
 @pytest.mark.parametrize(("with_final_backup", "waits"), [((), True), ((100,), False)])

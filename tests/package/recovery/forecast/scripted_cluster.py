@@ -18,6 +18,7 @@ from provd.proxmox.read.own_guest import OwnGuest
 from provd.recovery.forecast import forecaster, obstacles
 from provd.recovery.forecast.side_effects.own_facts import Destination, OwnFacts
 from provd.recovery.rescue.collect import RescueReader
+from support import backup_headers
 from support.fake_root import FakeRoot
 
 SERVER = "10.0.0.60"
@@ -46,7 +47,7 @@ class ScriptedCluster:
         self.settings = OLD
         self.replicas = {}
         for name, node in self.nodes.items():
-            programs = {"hostname": f"echo {name}", "pvesh": PVESH, "perl": "exit 1", "zfs": ""}
+            programs = {"hostname": f"echo {name}", "pvesh": PVESH, "perl": backup_headers.PERL, "zfs": ""}
             for program, body in (
                 programs | {"findmnt": "echo ext4", "free": f"echo Mem: {8 << 30}"}
             ).items():
@@ -129,6 +130,8 @@ class ScriptedCluster:
         volumes = [
             line.split()[-1].split(",")[0] for text in self.configs.values() for line in text.splitlines()
         ]
+        for node in self.nodes.values():
+            backup_headers.put_times(node, [row for *_, row in self.backups])
         for name in self.storages.keys() - self.silent:
             self._answer(f"storage/{name}/contentjson", [{"volid": volume} for volume in volumes])
             for node in self.nodes:

@@ -1,0 +1,192 @@
+"""A rescue and a recovery take the newest data, whatever the zones and clocks are, or they ask."""
+
+import re
+import shlex
+from contextlib import asynccontextmanager
+
+import pytest
+import trio
+from attrs import evolve, frozen
+
+from deploy.lab.cluster.storage import contents
+from scenarios.homelabs.builder import build
+from scenarios.homelabs.data import held_by
+from scenarios.homelabs.generator import DAY, HOUR, Backup, Disk, Guest, Homelab
+from scenarios.homelabs.owner import Owner
+from support.daemon.command import provd
+
+pytestmark = pytest.mark.simulated
+
+NODES = ("pve1", "pve2", "pve3")
+APP = Guest(
+    vmid=100,
+    name="app",
+    node="pve3",
+    kind="qemu",
+    disks=(Disk("scsi0", "local-zfs"),),
+    backups=(Backup("nas", HOUR),),
+    replica="pve1",
+    replica_age=600,
+)
+CONTAINER = evolve(APP, kind="lxc", disks=(Disk("rootfs", "local-zfs"),))
+HOME = Homelab(
+    nodes=NODES,
+    storages=dict.fromkeys(("local", "local-zfs", "nas", "pbs"), NODES),
+    system="zfs",
+    victim="pve3",
+    failure="system_disk",
+)
+RESCUE = "host rescue pve3 --old-system-is-off --yes --wait"
+RECOVER = "host recover pve3 --old-system-is-off --yes --wait"
+
+
+@frozen
+class Night:
+    owner: Owner
+
+    async def run(self, line):
+        """Return the exit status of a command, and its output in one line."""
+        done = await provd(*shlex.split(line), config=self.owner.world.lab.configuration)
+        print(line, done.out, done.err)
+        return done.status, " ".join(f"{done.out} {done.err}".split())
+
+    async def recover(self, options=""):
+        world = self.owner.world
+
+        async def switch_on():
+            await world.when(
+                lambda: world.call("GET", self.owner.path), lambda now: now["state"] == "pxe_ready"
+            )
+            world.power_on(self.owner.site.machines["pve3"])
+
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(switch_on)
+            result = await self.run(f"{RECOVER} {options}")
+            nursery.cancel_scope.cancel()
+        return result
+
+    @property
+    def running_age(self):
+        """The age of the data from which the guest has booted, or None if it is off."""
+        state = self.owner.world.cluster.read()
+        [guest] = state.guests
+        mark = held_by(state, guest)["scsi0" if guest.type == "qemu" else "rootfs"]
+        return self.owner.site.writes[-1] - mark.at if guest.status == "running" else None
+
+
+@asynccontextmanager
+async def dead_node(directory, guest=APP, **changes):
+    async with build(directory, evolve(HOME, guests=(guest,), **changes)) as site:
+        site.world.time_limit = 3600
+        owner = Owner(site)
+        await owner.connect()
+        await owner.forecast()
+        await site.kill()
+        yield Night(owner)
+
+
+@pytest.mark.parametrize(
+    ("zone", "guest", "backups", "age"),
+    [
+        ("Europe/Berlin", APP, [Backup("nas", HOUR)], 600),
+        ("Pacific/Kiritimati", CONTAINER, [Backup("nas", HOUR, was_copied=True)], 600),
+        ("America/Los_Angeles", CONTAINER, [Backup("nas", 120), Backup("pbs", 300)], 120),
+        ("Asia/Kathmandu", APP, [Backup("nas", 300), Backup("pbs", 120)], 120),
+    ],
+)
+async def test_the_newest_copy_wins_in_any_time_zone(tmp_path, zone, guest, backups, age):
+    async with dead_node(tmp_path, evolve(guest, backups=tuple(backups)), zones=(("pve3", zone),)) as night:
+        status, said = await night.run(RESCUE)
+        assert (status, night.running_age) == (0, age)
+        assert int(re.search(r"(\d+) min old", said)[1]) in (age // 60, age // 60 + 1)
+
+
+async def test_a_recovery_from_a_replica_ends_finished(tmp_path):
+    async with dead_node(tmp_path, zones=(("pve3", "Europe/Berlin"),)) as night:
+        status, said = await night.recover()
+        assert (status, night.running_age) == (0, 600), said
+
+
+async def test_a_recovery_waits_for_the_replication_that_its_restore_has_paused(tmp_path):
+    async with dead_node(tmp_path, evolve(APP, backups=(Backup("nas", 120),))) as night:
+        world = night.owner.world
+        await night.owner.replace(start_restored=True)
+        status, said = await night.run(RECOVER)
+        assert (status, night.running_age) == (0, 120), said
+        assert [(job.target, job.disable) for job in world.cluster.read().replication] == [("pve1", False)]
+
+
+@pytest.mark.parametrize(("choice", "age"), [("--from-replica", 600), ("--backup", HOUR)])
+async def test_only_the_owner_chooses_if_a_clock_was_wrong(tmp_path, choice, age):
+    async with dead_node(tmp_path, clock_ahead=2 * HOUR) as night:
+        for options in ("", "--accept-missing --accept-old-backup"):
+            status, said = await night.run(f"{RESCUE} {options}")
+            assert (status, night.running_age) == (1, None)
+        assert "cannot tell whether its backup or its replica is newer" in said
+        assert "1 min old" not in said
+        [command] = re.findall(f"`provd (host rescue pve3 {choice} [^`]*)`", said)
+        status, _ = await night.run(f"{command} --old-system-is-off --yes --wait")
+        assert (status, night.running_age) == (0, age)
+
+
+async def test_no_later_command_decides_a_doubt(tmp_path):
+    async with dead_node(tmp_path, clock_ahead=2 * HOUR) as night:
+        cluster = night.owner.world.cluster
+        replica = contents.owned_by(cluster.read(), "pve1", 100)
+        for _ in range(2):
+            status, said = await night.recover("--accept-missing --accept-old-backup")
+            assert (status, night.running_age) == (1, None)
+        assert contents.owned_by(cluster.read(), "pve1", 100) == replica
+        assert not contents.owned_by(cluster.read(), "pve3", 100)
+        assert "--restore-guest 100" in said
+        assert "--from-replica 100" in said
+        status, _ = await night.run("host guests pve3 --from-replica 100 --yes --wait")
+        assert (status, night.running_age) == (0, 600)
+
+
+async def test_only_the_owner_chooses_between_backups_whose_order_is_in_doubt(tmp_path):
+    guest = evolve(APP, replica="", replica_age=0, backups=(Backup("nas", HOUR), Backup("pbs", 3 * HOUR)))
+    async with dead_node(tmp_path, guest) as night:
+        with night.owner.world.cluster.edit() as state:
+            [details] = contents.storage_of(state, "nas").backup_details.values()
+            details["modified"] -= DAY
+        status, said = await night.run(RESCUE)
+        assert (status, night.running_age) == (1, None)
+        [command] = re.findall("`provd (host rescue pve3 --backup 100=pbs[^`]*)`", said)
+        status, _ = await night.run(f"{command} --old-system-is-off --yes --wait")
+        assert (status, night.running_age) == (0, 3 * HOUR)
+
+
+async def test_a_storage_with_a_wrong_clock_keeps_the_order_of_its_own_backups(tmp_path):
+    backups = tuple(Backup("nas", HOUR + days * DAY) for days in range(8))
+    async with dead_node(tmp_path, evolve(APP, replica="", replica_age=0, backups=backups)) as night:
+        with night.owner.world.cluster.edit() as state:
+            for details in contents.storage_of(state, "nas").backup_details.values():
+                details["modified"] -= 1000 * DAY
+        status, said = await night.run(RESCUE)
+        assert (status, night.running_age) == (0, HOUR)
+        assert "The time of its backup is uncertain" in said
+
+
+WITH_OLD_BACKUP = evolve(APP, disks=(*APP.disks, Disk("scsi1", "local")), backups=(Backup("nas", 20 * DAY),))
+
+
+@pytest.mark.parametrize(
+    ("options", "age"), [("--accept-old-backup", 20 * DAY), ("--from-replica 100 --accept-missing", 600)]
+)
+async def test_a_script_needs_a_flag_for_an_old_backup_behind_the_replica(tmp_path, options, age):
+    async with dead_node(tmp_path, WITH_OLD_BACKUP) as night:
+        request = {"old_system_is_off": True}
+        await night.owner.world.call("POST", f"{night.owner.path}/rescue", request, expect=409)
+        status, said = await night.run(f"{RESCUE} --accept-missing")
+        assert (status, night.running_age) == (1, None)
+        assert options.removesuffix(" --accept-missing") in said
+        status, _ = await night.run(f"{RESCUE} {options}")
+        assert (status, night.running_age) == (0, age)
+
+
+@pytest.mark.parametrize(("options", "age"), [("--accept-missing", None), ("--accept-old-backup", 20 * DAY)])
+async def test_a_recovery_needs_that_flag_too(tmp_path, options, age):
+    async with dead_node(tmp_path, WITH_OLD_BACKUP) as night:
+        await night.recover(options)
+        assert night.running_age == age
