@@ -76,13 +76,14 @@ def undecided(facts: RescueFacts, affected: AffectedGuest, best: RankedSource) -
     sentences = [doubt.value for doubt in best.doubts if doubt in ORDER_DOUBTS]
     for what, copy in (("backup", guest.backup), ("replica", guest.replica)):
         if copy is not None:
-            sentences += [f"Its {what} is {how_old(copy.at, facts.at)}.", time_warning(what, copy, facts.at)]
+            certain = f"Its {what} is {how_old(copy.at, facts.at)}."
+            sentences.append(time_warning(what, copy, facts.at) or certain)
     backups = filter(None, (guest.backup.volume if guest.backup else "", guest.may_be_newer))
     options = [f"--backup {shlex.quote(f'{guest.vmid}={volume}')}" for volume in backups]
     options += [f"--from-replica {guest.vmid}"] if guest.replica is not None else []
     commands = " or ".join(f"`provd host rescue {facts.node.lower()} {option}`" for option in options)
     advice = f"Choose its source in the dialog, or run {commands}."
-    row = _row(affected, Verdict.CANNOT_COME, " ".join(filter(None, sentences)), advice)
+    row = _row(affected, Verdict.CANNOT_COME, " ".join(sentences), advice)
     return evolve(row, is_undecided=True)
 
 
