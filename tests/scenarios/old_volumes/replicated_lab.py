@@ -74,10 +74,11 @@ class Replicated:
         self.write("after the rescue")
 
     def take_over(self, node):
-        """Move the guest and start it, as HA does, or the owner with `mv`."""
+        """Move the guest, and start it if it ran, as HA does, or the owner with `mv`."""
         with self.world.cluster.edit() as state:
             ha.move_guest(state, 100, node)
-            state.guests[0].status = "running"
+            if 100 in state.halted:
+                state.guests[0].status = "running"
         self.write("after the rescue")
 
     def add_to_ha(self):
