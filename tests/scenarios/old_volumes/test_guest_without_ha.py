@@ -30,7 +30,8 @@ async def test_a_rescued_guest_that_is_off_gets_an_alert_with_its_command(tmp_pa
         await lab.keep()
         assert await guest_alerts(world) == []
 
-        assert lab.type("qm shutdown 100") == 0
+        await world.node_down("pve2")
+        await world.node_up("pve2")
         [alert] = await world.when(partial(guest_alerts, world), bool)
         assert alert["urgent"]
         notified = "SELECT 1 FROM activity WHERE event = 'concern.began' AND message LIKE '%is off. provd%'"

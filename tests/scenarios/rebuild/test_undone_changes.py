@@ -1,5 +1,6 @@
 """Whatever provd has disabled for a rebuild or a rehearsal, it enables again, or names the command."""
 
+import json
 import re
 from functools import partial
 
@@ -13,13 +14,14 @@ from deploy.lab.cluster.node.machine import environment_of
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.boot.firmware import NETWORK
 from deploy.lab.machine.faults import Faults
-from deploy.lab.machine.installer import Installer
 from deploy.lab.machine.machine import Phase
 from provd.domain.activity import Event
 from scenarios.rebuild.failed_boots import HOST, NAME, STAGES, hanging, node_of
 from scenarios.recovery.following_advice import follow, until
+from scenarios.steps.faults import install
 from scenarios.updates.small_clusters import SHUT_DOWN, running
 from support.daemon.command import provd
+from support.daemon.world import patch_daemons
 
 pytestmark = pytest.mark.simulated
 
@@ -70,27 +72,21 @@ async def until_repaired_after(node, operation):
     await node.until_repaired()
 
 
-async def fail_after_answer_file(node, monkeypatch):
-    """End a rebuild whose installer has its answer file, and has written nothing."""
-
-    async def hang(*_):
-        await trio.sleep_forever()
-
-    with monkeypatch.context() as patch:
-        patch.setattr(Installer, "fetch_first_boot", hang)
-        operation = await node.rebuild("iso")
-        node.machine.faults = Faults()
-        await node.world.until({"id": 1}, "installing")
-        await node.cancel(operation)
-        await node.world.power_off(node.machine)
+async def fail_after_answer_file(node):
+    """Return a failed rebuild whose installer has got its answer file, and has written nothing."""
+    operation = await node.rebuild("iso")
+    node.machine.faults = Faults(first_boot_script_lost=True)
+    over = await node.world.until_over(operation)
+    await node.world.power_off(node.machine)
+    node.machine.faults = Faults()
     assert node.machine.wipes() == 0
-    return await node.world.until_over(operation)
+    return over
 
 
-async def test_the_hold_on_the_guests_is_listed_until_a_repair_has_ended_it(tmp_path, monkeypatch):
+async def test_the_hold_on_the_guests_is_listed_until_a_repair_has_ended_it(tmp_path):
     async with node_of(tmp_path, 1) as node:
         world = node.world
-        assert "starts no guest at boot" in (await fail_after_answer_file(node, monkeypatch))["detail"]
+        assert "starts no guest at boot" in (await fail_after_answer_file(node))["detail"]
         await reset(node)
         assert "starts no guest at boot" in (await alerts(world))["failed:pve3"]["message"]
         await world.call("DELETE", f"{HOST}/leftovers/release_guests", expect=409)
@@ -105,10 +101,10 @@ async def test_the_hold_on_the_guests_is_listed_until_a_repair_has_ended_it(tmp_
         await until(lambda: running(world) == {101})
 
 
-async def test_a_new_system_ends_the_hold_on_the_guests(tmp_path, monkeypatch):
+async def test_a_new_system_ends_the_hold_on_the_guests(tmp_path):
     async with node_of(tmp_path, 1) as node:
         world = node.world
-        await fail_after_answer_file(node, monkeypatch)
+        await fail_after_answer_file(node)
         assert "release_guests" in await node.unfinished()
         request = {
             "all_nodes_are_off": True,
@@ -125,11 +121,11 @@ async def test_a_new_system_ends_the_hold_on_the_guests(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize(("size", "ending"), [(1, "answered"), (1, "hung"), (2, "hung"), (2, "rehearsed")])
-async def test_the_commands_at_a_removal_undo_all_changes(tmp_path, monkeypatch, size, ending):
+async def test_the_commands_at_a_removal_undo_all_changes(tmp_path, size, ending):
     async with node_of(tmp_path, size, ha=True) as node:
         world = node.world
         if ending == "answered":
-            await fail_after_answer_file(node, monkeypatch)
+            await fail_after_answer_file(node)
         else:
             await node.cancel(await (hanging if ending == "hung" else hanging_rehearsal)(node))
         at_disconnect = (await world.call("GET", "/api/cluster/connection/unfinished"))["changes"]
@@ -216,10 +212,10 @@ async def test_the_recovery_repairs_an_old_system_that_waits_for_its_owner(tmp_p
         assert (all(world.node_states().values()), running(world)) == (True, {100, 101, 102})
 
 
-async def test_a_guest_that_waits_without_ha_for_a_repair_gets_an_alert(tmp_path, monkeypatch):
+async def test_a_guest_that_waits_without_ha_for_a_repair_gets_an_alert(tmp_path):
     async with node_of(tmp_path, 1, ha=True) as node:
         world = node.world
-        await fail_after_answer_file(node, monkeypatch)
+        await fail_after_answer_file(node)
         await reset(node)
         await follow(world, "host", "repair", NAME, "--mark-ready")
         await world.call("POST", "/api/cluster")
@@ -230,3 +226,54 @@ async def test_a_guest_that_waits_without_ha_for_a_repair_gets_an_alert(tmp_path
         await follow(world, *command.split(), "--wait")
         await node.assert_unchanged()
         assert "guest_off:101" not in await alerts(world)
+
+
+async def test_the_repair_after_a_rehearsal_is_tried_again(tmp_path, monkeypatch):
+    (faults := tmp_path / "faults").mkdir()
+    patch_daemons(monkeypatch, install, faults)
+    async with node_of(tmp_path, 2, ha=True) as node:
+        await node.cancel(rehearsal := await hanging_rehearsal(node))
+        (faults / "arm_ha").write_text("fail before")
+        await node.press_reset()
+        await until_repaired_after(node, {"id": rehearsal["id"] + 1})
+        await node.assert_unchanged()
+
+
+async def stall_in_loader(node, start=hanging):
+    """Let the loader hang once, and bring the node back. It hangs again whenever provd offers it."""
+    node.machine.boot_order.put_first(NETWORK)
+    await node.cancel(await start(node, "loader"))
+    await node.world.power_off(node.machine)
+    node.world.power_on(node.machine)
+    await node.until_repaired()
+
+
+@pytest.mark.parametrize("start", [hanging, hanging_rehearsal])
+async def test_a_reboot_gets_no_loader_after_a_stall(tmp_path, start):
+    async with node_of(tmp_path, 3) as node:
+        world = node.world
+        await stall_in_loader(node, start)
+        if start is hanging:
+            assert (await node.repair())["outcome"] == "done"
+        reboot = await world.until_over(await world.call("POST", f"{HOST}/restart", SHUT_DOWN, expect=202))
+        assert reboot["outcome"] == "done", reboot["detail"]
+        await node.assert_unchanged()
+        assert "boot_loader:pve3" not in await alerts(world)
+
+
+async def test_a_host_that_needs_its_loader_is_warned_until_a_rehearsal_has_worked(tmp_path):
+    async with node_of(tmp_path, 3) as node:
+        world = node.world
+        options = {**(await world.call("GET", HOST))["options"], "local_boot": "sanboot"}
+        await world.call("PATCH", HOST, {"options": options})
+        await stall_in_loader(node, hanging_rehearsal)
+        plan = await world.call("POST", f"{HOST}/restart?dry_run=true", SHUT_DOWN)
+        assert [check["result"] for check in plan["checks"] if check["name"] == "boot loader"] == ["warning"]
+
+        [command] = re.findall(
+            "`provd (host rebuild .*?)`", (await alerts(world))["boot_loader:pve3"]["advice"]
+        )
+        node.machine.faults = Faults()
+        started = await follow(world, *command.split(), "--shut-down-guests", "--yes", "-o", "json")
+        assert (await world.until_over(json.loads(started)))["outcome"] == "done"
+        assert "boot_loader:pve3" not in await alerts(world)
