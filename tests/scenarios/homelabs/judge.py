@@ -138,9 +138,9 @@ class Judge:
         """Proxmox VE dates a copy in whole seconds. The last write comes after all copies."""
         if data_at is None:
             return [self.writes[-1]]
-        at = datetime.fromisoformat(data_at).timestamp() - (
-            self.home.clock_ahead_on(node) if self.home else 0
-        )
+        at = datetime.fromisoformat(data_at).timestamp()
+        if self.home and (true_time := at - self.home.clock_ahead_on(node)) in self.writes:
+            at = true_time  # The copies that the owner makes later have the right time.
         earlier = self.writes[:-1]
         last = max((written for written in earlier if written <= at), default=at)
         return [last, *(written for written in earlier if at < written < at + 1)]
