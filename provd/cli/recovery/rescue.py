@@ -149,6 +149,8 @@ def rescue(
         print_guests(plan["guests"], verbose, err=not dry_run)
     require_possible(plan, body | asked, verbose)
     if dry_run:
+        for guest in refused:
+            click.echo(why_outdated(guest), err=True)
         return
     accepts = accept_missing or not yes
     if started := start_rescue(client, path, plan, asked, accepts=accepts, yes=yes):
@@ -257,7 +259,7 @@ def _question(
         if guest["losses"]
     ]
     sentences += [
-        f"{guest_label(guest)} gets an old backup, although its replica is or may be newer."
+        f"{guest_label(guest)} gets an old backup, although its replica is newer."
         for guest in with_outdated_backup(plan)
     ]
     if not asks_whether_off:

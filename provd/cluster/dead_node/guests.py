@@ -23,7 +23,6 @@ from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import GONE, GuestCondition, Place, Replica, VolumeCondition
-from provd.domain.guests.copy_time import range_of
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Service
 from provd.domain.guests.recovery_options import GuestRecovery, recovery_of
@@ -34,7 +33,6 @@ from provd.proxmox.read.guest_config import Volume, is_runtime_path, is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.node import services
 from provd.proxmox.read.probe import ClusterObservation, Probe, RunOn, each
-from provd.system import clock
 
 Located = tuple[Place, str]
 """Where a volume is, and a note for the owner."""
@@ -344,7 +342,7 @@ class RecoveryReader(GuestQuery):
             held = {key: datasets[name] for key, name in names.items() if name in datasets}
             if guest.has_system_in(held):
                 at = min(held.values())
-                replicas.append(Replica(node, at, frozenset(held), range_of(at, clock.now())))
+                replicas.append(Replica(node, at, frozenset(held), self.range_of_copy(guest, at)))
         best = max(replicas, key=lambda replica: (len(replica.holds), replica.at), default=None)
         return evolve(condition, replica=best, unsearched=sorted(unsearched))
 

@@ -35,7 +35,7 @@ class RankReason(Enum):
     LESS_COMPLETE = "has fewer volumes than another source"
     OLDER = "is no newer than another source"
     UNORDERED = "may not have the newest data"
-    """It only leads by a time that is in doubt, so the owner has to choose."""
+    """Another source may be newer, so the owner has to choose."""
 
 
 class Doubt(Enum):
@@ -64,6 +64,8 @@ class RankedSource:
     kind: Source
     at: datetime | None = None
     """The time of its data. None for the guest's own disks, and for an awaited backup."""
+    earliest: datetime | None = None
+    """The earliest possible time of a backup whose time is uncertain."""
     restored: tuple[str, ...] = ()
     """The keys of the volumes that are restored from it."""
     lacks: tuple[str, ...] = ()
@@ -79,9 +81,14 @@ class RankedSource:
     def is_old(self, now: datetime) -> bool:
         return self.at is not None and now - self.at >= FRESH
 
+    @property
+    def is_order_in_doubt(self) -> bool:
+        """Whether provd cannot tell if another backup or the replica is newer."""
+        return not ORDER_DOUBTS.isdisjoint(self.doubts)
+
     def is_outdated(self, now: datetime) -> bool:
-        """Whether this is an old backup, and the replica has or may have newer data of its volumes."""
-        return self.kind is Source.BACKUP and self.is_old(now) and bool(_BEHIND_THE_REPLICA & {*self.doubts})
+        """Whether this is a backup that is or may be old, and the replica has newer data of its volumes."""
+        return Doubt.NEWER_REPLICA in self.doubts and evolve(self, at=self.earliest or self.at).is_old(now)
 
     def sort_key(self, lost: Collection[str]) -> tuple[int, float]:
         """Return a key by which fewer `lost` volumes come first, and then newer data."""
@@ -126,8 +133,7 @@ class Ranking:
     def needs_owner_for_backup(self, now: datetime) -> bool:
         """Whether a rescue restores the backup only if the owner names it: it is outdated, or in doubt."""
         backup = self.of(Source.BACKUP)
-        is_undecided = any(source.reason is RankReason.UNORDERED for source in self.sources)
-        return backup is not None and (is_undecided or backup.is_outdated(now))
+        return backup is not None and (backup.is_order_in_doubt or backup.is_outdated(now))
 
 
 @frozen(kw_only=True)
@@ -169,7 +175,7 @@ def rank_sources(
     best, *others = sorted(sources, key=key)
     reason = _reasons(key(best), key(others[0]))[0] if others else RankReason.ONLY
     has_equal = any(key(other)[:2] == key(best)[:2] and Doubt.UNORDERED in other.doubts for other in others)
-    if Doubt.UNORDERED_BACKUPS in best.doubts or (Doubt.UNORDERED in best.doubts and has_equal):
+    if best.is_order_in_doubt and (best.kind is Source.BACKUP or has_equal):
         reason = RankReason.UNORDERED
     ranked = (evolve(other, reason=_reasons(key(best), key(other))[1]) for other in others)
     return Ranking([evolve(best, reason=reason), *ranked])
@@ -234,6 +240,7 @@ def _backup(guest: GuestCondition, *, elsewhere: bool) -> Iterator[RankedSource]
     yield RankedSource(
         kind=Source.BACKUP,
         at=backup.at,
+        earliest=backup.time_range.earliest if backup.time_range is not None else None,
         restored=split.restored,
         lacks=split.lacking,
         doubts=tuple(doubt for doubt, applies in doubts.items() if applies),

@@ -117,7 +117,7 @@ class PlannedGuest:
     needs_overcommit: bool = False
     """It only fits with `overcommit`."""
     has_outdated_backup: bool = False
-    """Its backup is old, and not newer than its replica. It only comes if the request names that backup."""
+    """Its backup is old, and older than its replica. It only comes if the request names that backup."""
     is_undecided: bool = False
     """It stays until the request names its source, because provd cannot tell which one is the newest."""
     has_replica: bool = False

@@ -64,7 +64,7 @@ class NewNodeReader:
         known = record.only({guest.vmid for guest in survey.guests}).candidates
         left = (guest for guest in survey.guests if inherits and facts.is_this_host(guest.node))
         nodes = new.others.settings.values() if new.others is not None else ()
-        networks = {node.management for node in nodes if node.management} or {"vmbr0"}
+        networks = {node.management for node in nodes if node.management} if nodes else {"vmbr0"}
         found = FoundGuests(
             everyone=tuple(_seen_from(networks, guest, configs.get(vmid)) for vmid, guest in known.items()),
             # Only its configuration has the name of such a guest.

@@ -48,10 +48,12 @@ def time_of_file(
     `listed` is the time that its storage lists, and `zone` the time zone of its guest's node.
     """
     named = _times_in_name(volume, zone or UTC)
+    if times is None and named and zone:
+        earliest, *_, latest = sorted((listed, *named))
+        return named[0], TimeRange(earliest, latest) if earliest < latest else range_of(listed, now)
     if times is None:
         # For a name without a time, the storage lists when the file was renamed or copied.
-        at = named[0] if named and zone else listed
-        return at, TimeRange(listed - WIDEST_ZONES if named else ANY_TIME, listed + WIDEST_ZONES)
+        return listed, TimeRange(listed - WIDEST_ZONES if named else ANY_TIME, listed + WIDEST_ZONES)
     header = times.header
     if named and ":backup/vzdump-lxc-" in volume:
         # On NFS, the clock of the file server dates a container's header. So the name has to confirm it.

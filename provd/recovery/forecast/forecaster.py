@@ -242,7 +242,7 @@ def _first_rescue(facts: RescueFacts) -> RescuePlan:
 
     HA takes its room there even where the plan prefers a newer backup.
     """
-    plan = decide(facts, _CONFIRMED)
+    plan = _with_sources_chosen(facts, {})
     guests = {guest.vmid: guest.guest for guest in facts.guests}
     by_ha = [
         row for planned in plan.guests if (row := after_ha(planned, guests[planned.vmid])) is not planned
@@ -271,7 +271,22 @@ def _plan_around(facts: RescueFacts, rows: Sequence[PlannedGuest]) -> RescuePlan
     """Plan a rescue in which the guests of `rows` are placed first and keep their targets and storages."""
     kept = {row.vmid: GuestChoice(vmid=row.vmid, target=row.target, storages=row.storages) for row in rows}
     guests = [evolve(guest, has_its_room=guest.vmid in kept) for guest in facts.guests]
-    return decide(evolve(facts, guests=guests), evolve(_CONFIRMED, guests=tuple(kept.values())))
+    return _with_sources_chosen(evolve(facts, guests=guests), kept)
+
+
+def _with_sources_chosen(facts: RescueFacts, choices: Mapping[int, GuestChoice]) -> RescuePlan:
+    """Plan a rescue. Where the owner has to choose, assume a complete replica, or else the backup."""
+    plan = decide(facts, evolve(_CONFIRMED, guests=tuple(choices.values())))
+    if not (undecided := {row.vmid for row in plan.guests if row.is_undecided}):
+        return plan
+    chosen = dict(choices)
+    for guest in (affected.guest for affected in facts.guests if affected.vmid in undecided):
+        choice = chosen.get(guest.vmid, GuestChoice(vmid=guest.vmid))
+        if guest.backup is None or (guest.replica is not None and not guest.replica_lacks):
+            chosen[guest.vmid] = evolve(choice, from_replica=True)
+        else:
+            chosen[guest.vmid] = evolve(choice, backup=guest.backup.volume)
+    return decide(facts, evolve(_CONFIRMED, guests=tuple(chosen.values())))
 
 
 def _access(storage: StorageDefinition | None) -> StorageDefinition | None:

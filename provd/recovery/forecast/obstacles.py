@@ -171,6 +171,15 @@ def of_rescue(facts: RescueFacts, plan: RescuePlan, guests: Mapping[int, GuestFo
                 guests=(row.vmid,),
             )
     for affected in facts.guests:
+        if (choice := plan.request.choice(affected.vmid)).backup or choice.from_replica:
+            yield Effect(
+                name="clock",
+                severity=Severity.NOTE,
+                message=f"provd cannot tell which copy of {affected.guest.label} is the newest, so a rescue "
+                "waits for your choice.",
+                advice="Check the clocks of its node and of its backup storage, and then back it up again.",
+                guests=(affected.vmid,),
+            )
         if advice := affected.guest.restore_obstacle:
             message = "provd could not restore a backup."
             yield Effect(

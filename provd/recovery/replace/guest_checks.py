@@ -7,10 +7,11 @@ from datetime import datetime
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.failures import NoAnswer
+from provd.domain.guests.copy_time import how_old
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.recovery.move import prepare_again
-from provd.domain.text.wording import age, capitalized, counted, guest_label, listed
+from provd.domain.text.wording import capitalized, counted, guest_label, listed
 from provd.domain.updates.versions import may_lack_machine
 from provd.host_os.restore.apt.packages import installed
 from provd.host_os.restore.network import uses_open_vswitch
@@ -164,7 +165,7 @@ def _age(some: Sequence[GuestRecovery], at: datetime) -> str:
     ]
     if not times:
         return ""
-    return f" that is {'up to ' if len(times) > 1 else ''}{age(min(times), at)} old"
+    return f" that is {'up to ' if len(times) > 1 and min(times) <= at else ''}{how_old(min(times), at)}"
 
 
 def _with_jobs(found: GuestRecovery) -> str:

@@ -225,7 +225,9 @@ def _settled(facts: RescueFacts, request: RescueRequest) -> dict[int, PlannedGue
 
 def _undecided(facts: RescueFacts, affected: AffectedGuest, choice: GuestChoice) -> PlannedGuest | None:
     """Return the row for a guest whose source only the owner can choose, or None if provd can."""
-    if choice.backup or choice.from_replica:
+    guest = affected.guest
+    goes_to_replica = guest.is_managed_by_ha and guest.replica is not None and not guest.replica_lacks
+    if choice.backup or choice.from_replica or goes_to_replica:  # HA does not ask.
         return None
     everyone = [guest.vmid for guest in facts.guests]
     sources = reachable_sources(facts, affected, everyone, everyone, without=choice.without)
@@ -340,6 +342,10 @@ def _candidate(
             without=choice.without,
             takes_old_replica=affected.vmid in from_replica,
         )
+    # A backup that may not be the newest does not stand in for a replica whose node cannot take the guest.
+    sources = [
+        source for source in sources if choice.backup or not (source.backup and source.data.is_order_in_doubt)
+    ]
     if not sources:
         return None
     starts_for = tuple(

@@ -89,7 +89,8 @@ def undecided(facts: RescueFacts, affected: AffectedGuest, best: RankedSource) -
 
 def without_place(facts: RescueFacts, affected: AffectedGuest, place: Placement) -> PlannedGuest:
     """Return the row for a guest that no node can take, with the reason and advice."""
-    choices = "another node or backup" if affected.backups[1:] else "another node"
+    has_other_source = len(affected.backups) + (affected.guest.replica is not None) > 1
+    choices = "another node or backup" if has_other_source else "another node"
     is_writable = isinstance(facts.cluster, NoAnswer) or facts.cluster.quorate
     advice = (
         f"Give a node what it lacks, stop or leave out other guests, or choose {choices}. "

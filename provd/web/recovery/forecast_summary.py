@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from provd.domain.guests.copy_time import TOLERANCE
 from provd.domain.recovery.forecast.result import GuestOutcome
 from provd.domain.text.wording import age, listed
 from provd.web.recovery.forecast_rows import ShownNode
@@ -61,7 +62,7 @@ def _oldest_copy(nodes: Sequence[ShownNode]) -> list[str]:
         for node in nodes
         for scenario in node.forecast.scenarios
         for guest in scenario.guests
-        if guest.data_at and not guest.is_expendable
+        if guest.data_at and guest.data_at <= node.forecast.at + TOLERANCE and not guest.is_expendable
     ]
     if not copies:
         return []

@@ -67,7 +67,7 @@ class PlannedGuestView(TypedDict):
     needs_overcommit: bool
     """It only fits if the request sets its `overcommit`."""
     has_outdated_backup: bool
-    """Its backup is old, and not newer than its replica. It only comes if the request names that `backup`."""
+    """Its backup is old, and older than its replica. It only comes if the request names that `backup`."""
     is_undecided: bool
     """provd cannot tell which copy is the newest. It only comes with `backup` or `from_replica`."""
     has_replica: bool

@@ -219,14 +219,15 @@ async def test_the_second_host_of_a_new_cluster_names_another_time(tmp_path):
         assert "clock of nuc2 differs" in (await world.until_over(later))["detail"]
 
 
-async def test_a_guest_in_another_network_is_only_a_warning_if_the_nodes_use_no_bridge(tmp_path):
+@pytest.mark.parametrize("network", ["bridge=vmbr0,tag=66", "bridge=vmbr0"])
+async def test_a_guest_is_only_a_warning_if_the_nodes_use_no_bridge(tmp_path, network):
     async with open_site(tmp_path, Draw()) as site:
         for node in site.world.nodes.values():
             (node.root / "etc/network/interfaces").write_text(
                 f"iface eno1 inet static\n\taddress {node.ip}/16\n\tgateway {ROUTER}\n"
                 "\niface vmbr0 inet manual\n\tbridge-ports enp2s0\n"
             )
-        add_container(site.world, "bridge=vmbr0,tag=66")
+        add_container(site.world, network)
         await site.install()
         assert site.result["outcome"] == "done"
         assert "CT 140 (guest140) may have too" in site.said

@@ -105,6 +105,9 @@ class Owner:
             guest.vmid for guest in home.guests if guest.node == home.victim and guest.vmid not in vmids
         ]
         plan, wishes = await self._plan("rescue", {"old_system_is_off": True, "leave_out": others})
+        if undecided := [guest for guest in plan["guests"] if guest["is_undecided"]]:
+            choices = [await self._choose_source(guest, wishes) for guest in undecided]
+            plan, wishes = await self._plan("rescue", wishes | {"guests": choices})
         if plan["confirmation"]["guests"] or plan["needs_lower_votes"]:
             await self._carry_out("rescue", **plan["confirmation"])
         problems = re.split(r"(?:CT|VM) \d+(?: \(\S+\))?: ", "".join(self.failures[-1:]))[1:]
@@ -172,6 +175,16 @@ class Owner:
         self.failures += [f"no return: {refusal}" for refusal in refusals]
         if ready := [failback["vmid"] for failback in planned_failbacks if failback["can_return"]]:
             await self._carry_out("return", guests=ready)
+
+    async def _choose_source(self, guest: Json, wishes: Json) -> Json:
+        """Takes the replica if it has all disks, and otherwise the first backup."""
+        if guest["has_replica"]:
+            choice = {"vmid": guest["vmid"], "from_replica": True}
+            plan = await self.post(f"{self.path}/rescue?dry_run=true", **wishes, guests=[choice])
+            [losses] = (row["losses"] for row in plan["guests"] if row["vmid"] == guest["vmid"])
+            if not any("not in its replica" in loss["reason"] for loss in losses):
+                return choice
+        return {"vmid": guest["vmid"], "backup": guest["backups"][0]["volume"]}
 
     def _is_up(self, server: str) -> bool:
         return all(

@@ -3,12 +3,15 @@
 import re
 import shlex
 from contextlib import asynccontextmanager
+from unittest.mock import AsyncMock
 
 import pytest
 import trio
 from attrs import evolve, frozen
 
 from deploy.lab.cluster.storage import contents
+from deploy.lab.runtime import SIMULATOR, true_time
+from provd.proxmox.read import backups as backup_reader
 from scenarios.homelabs.builder import build
 from scenarios.homelabs.data import held_by
 from scenarios.homelabs.generator import DAY, HOUR, Backup, Disk, Guest, Homelab
@@ -43,6 +46,7 @@ RECOVER = "host recover pve3 --old-system-is-off --yes --wait"
 @frozen
 class Night:
     owner: Owner
+    forecast: dict
 
     async def run(self, line):
         """Return the exit status of a command, and its output in one line."""
@@ -80,9 +84,9 @@ async def dead_node(directory, guest=APP, **changes):
         site.world.time_limit = 3600
         owner = Owner(site)
         await owner.connect()
-        await owner.forecast()
+        [forecast] = (await owner.forecast())["nodes"]
         await site.kill()
-        yield Night(owner)
+        yield Night(owner, forecast["scenarios"][0])
 
 
 @pytest.mark.parametrize(
@@ -119,6 +123,8 @@ async def test_a_recovery_waits_for_the_replication_that_its_restore_has_paused(
 @pytest.mark.parametrize(("choice", "age"), [("--from-replica", 600), ("--backup", HOUR)])
 async def test_only_the_owner_chooses_if_a_clock_was_wrong(tmp_path, choice, age):
     async with dead_node(tmp_path, clock_ahead=2 * HOUR) as night:
+        assert [guest["way"] for guest in night.forecast["guests"]] == ["rescue"]
+        assert "a rescue waits for your choice" in str(night.forecast)
         for options in ("", "--accept-missing --accept-old-backup"):
             status, said = await night.run(f"{RESCUE} {options}")
             assert (status, night.running_age) == (1, None)
@@ -190,3 +196,58 @@ async def test_a_recovery_needs_that_flag_too(tmp_path, options, age):
     async with dead_node(tmp_path, WITH_OLD_BACKUP) as night:
         await night.recover(options)
         assert night.running_age == age
+
+
+def misdate(night, storage, seconds):
+    """Let the only backup on the storage be newer by its header than by its modification time."""
+    with night.owner.world.cluster.edit() as state:
+        [details] = contents.storage_of(state, storage).backup_details.values()
+        details["header"] = details["modified"] + seconds
+
+
+async def test_a_fuller_backup_with_a_wrong_date_is_not_taken_unasked(tmp_path):
+    async with dead_node(tmp_path, WITH_OLD_BACKUP) as night:
+        misdate(night, "nas", 30 * DAY)
+        status, _ = await night.run(f"{RESCUE} --accept-missing --accept-old-backup")
+        assert (status, night.running_age) == (1, None)
+
+
+async def test_a_doubtful_backup_does_not_stand_in_for_the_replica(tmp_path):
+    async with dead_node(
+        tmp_path, evolve(APP, backups=(Backup("nas", 20 * HOUR), Backup("pbs", 3 * HOUR)))
+    ) as night:
+        misdate(night, "nas", 19 * HOUR)
+        status, said = await night.run(f"{RESCUE} --target 100=pve2")
+        assert (status, night.running_age) == (1, None)
+        assert "choose another node or backup" in said
+
+
+async def test_a_doubt_outlasts_the_date_that_was_in_the_future(tmp_path):
+    async with dead_node(tmp_path, evolve(APP, backups=(Backup("pbs", HOUR),))) as night:
+        world = night.owner.world
+        with world.cluster.edit() as state:
+            backups = contents.storage_of(state, "pbs").backups
+            backups.update(dict.fromkeys(backups, true_time() + 900))
+        await world.call("POST", "/api/cluster")
+        assert (await night.run(RESCUE))[0] == 1
+        await SIMULATOR.get().skip(1200)
+        for _ in range(2):
+            status, said = await night.recover("--accept-missing")
+            assert (status, night.running_age) == (1, None)
+        assert "cannot tell whether its backup or its replica is newer" in said
+
+
+async def test_in_one_time_zone_an_unread_header_is_no_doubt(tmp_path, monkeypatch):
+    monkeypatch.setattr(backup_reader, "read_file_times", AsyncMock(return_value={}))
+    guest = evolve(APP, backups=(Backup("nas", HOUR), Backup("nas", DAY)))
+    async with dead_node(tmp_path, guest, zones=tuple((node, "Europe/Berlin") for node in NODES)) as night:
+        status, _ = await night.run(RESCUE)
+        assert (status, night.running_age) == (0, 600)
+
+
+async def test_no_choice_is_offered_where_ha_takes_the_replica(tmp_path):
+    async with dead_node(tmp_path, evolve(APP, ha="anywhere"), clock_ahead=2 * HOUR) as night:
+        plan = await night.owner.post(f"{night.owner.path}/rescue?dry_run=true", old_system_is_off=True)
+        [guest] = plan["guests"]
+        assert (guest["source"], guest["is_undecided"]) == ("replica", False)
+        assert "provd waits for HA" in guest["message"]
