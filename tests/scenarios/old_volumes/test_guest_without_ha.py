@@ -32,7 +32,7 @@ async def test_a_rescued_guest_that_is_off_gets_an_alert_with_its_command(tmp_pa
 
         await world.node_down("pve2")
         await world.node_up("pve2")
-        [alert] = await world.when(partial(guest_alerts, world), bool)
+        [alert] = await world.when(partial(guest_alerts, world), bool, pause=10)
         assert alert["urgent"]
         notified = "SELECT 1 FROM activity WHERE event = 'concern.began' AND message LIKE '%is off. provd%'"
         await world.when(partial(world.call, "GET", "/api/health"), lambda _: bool(world.rows(notified)))
@@ -40,4 +40,4 @@ async def test_a_rescued_guest_that_is_off_gets_an_alert_with_its_command(tmp_pa
         [(command, node)] = re.findall(r"`(.*?)` on (\w+)", alert["message"])
         assert lab.type(command, node) == 0
         await until(lambda: lab.guest.status == "running")
-        await world.when(partial(guest_alerts, world), lambda found: not found)
+        await world.when(partial(guest_alerts, world), lambda found: not found, pause=10)
