@@ -1,11 +1,13 @@
 """Clusters of one, two and three whose node pve3 has guests, and the ways in which its PXE boot fails."""
 
+import re
 from contextlib import asynccontextmanager
 from functools import partial
 
 import trio
 from attrs import frozen
 
+from deploy.lab.cluster.node.machine import environment_of
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob
 from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.faults import Faults
@@ -20,6 +22,8 @@ HOST = "/api/hosts/1"
 VOLUME = "local-lvm:vm-101-disk-0"
 MARKER = "newer than its nightly backup"
 
+ANSWERED = "first_boot_script"
+"""The only stage after the answer file. The installer stops before it writes."""
 STAGES = {
     "firmware": {"ignores_boot_entry": True},
     "offer": {"no_boot_offer": True},
@@ -28,6 +32,7 @@ STAGES = {
     "memory": {"defective_memory": True},
     "iso": {"hangs_in": "installer"},
     "network": {"port_forwards_late": True},
+    ANSWERED: {"first_boot_script_lost": True},
 }
 
 
@@ -54,6 +59,13 @@ class Node:
         await self.world.power_off(self.machine)
         self.machine.faults = Faults()
         self.world.nursery.start_soon(self.machine.run_until_off)
+
+    async def type_at_console(self, line, *, root=None, check=True):
+        """Run a line on pve3, or on the node with this root directory."""
+        root = root or self.machine.root
+        command = ["sh", "-c", re.sub(r" (?=/(etc|var)/)", f" {root}", line)]
+        with self.world.judge.while_owner_types():
+            await trio.run_process(command, env=environment_of(root), check=check)
 
     async def unfinished(self):
         listed = await self.world.call("GET", f"{HOST}/leftovers")

@@ -1,6 +1,7 @@
 """The boot of a rebuild stops at each stage, in each kind of cluster. The node and its guests come back.
 
 By default a seeded sample runs, with each stage and each cluster. PROVD_ALL_FAULTS=1 runs all.
+In the lives, the owner also acts, and the power fails at the end. PROVD_HOMELABS chooses their seeds.
 """
 
 import os
@@ -9,9 +10,15 @@ from random import Random
 
 import pytest
 
+from deploy.lab.cluster.guests.ha import recover
 from deploy.lab.machine.machine import Phase
 from provd.domain.activity import Event
-from scenarios.rebuild.failed_boots import HOST, STAGES, node_of
+from scenarios.homelabs.ordinary.attention import until_provd_has_reacted
+from scenarios.homelabs.seeds import chosen_seeds
+from scenarios.old_volumes.replicated_lab import replicated
+from scenarios.rebuild.failed_boots import ANSWERED, HOST, STAGES, node_of
+from scenarios.rebuild.lives import SURVEY_SECONDS, Life, Plan, draw
+from scenarios.rebuild.power_cut import cut_power, unnamed_casualties
 from support.simulator.simulation import SEED
 
 pytestmark = pytest.mark.simulated
@@ -21,12 +28,13 @@ ENDINGS = ("cancelled", "timed_out", "killed")
 
 
 def cases():
+    stages = [stage for stage in STAGES if stage != ANSWERED]
     if os.environ.get("PROVD_ALL_FAULTS"):
-        chosen = product(STAGES, CLUSTERS, ENDINGS)
+        chosen = product(stages, CLUSTERS, ENDINGS)
     else:
         random = Random(SEED)
         chosen = zip(
-            STAGES, cycle(random.sample(CLUSTERS, 6)), cycle(random.sample(ENDINGS, 3)), strict=False
+            stages, cycle(random.sample(CLUSTERS, 6)), cycle(random.sample(ENDINGS, 3)), strict=False
         )
     return [(stage, *cluster, ending) for stage, cluster, ending in chosen]
 
@@ -65,3 +73,49 @@ async def test_the_node_and_its_guests_come_back(tmp_path, stage, size, ha, endi
         assert world.rows("SELECT id FROM snapshots WHERE pinned") == []
         assert (await node.repair())["outcome"] == "done"
         assert (await world.call("GET", HOST))["state"] == "ready"
+
+
+async def findings_of(directory, plan):
+    async with node_of(directory, plan.size, ha=plan.ha) as node:
+        return await Life(node, plan).run()
+
+
+@pytest.mark.parametrize("seed", chosen_seeds("1-6"))
+async def test_a_drawn_life_survives_a_power_cut(tmp_path, seed):
+    findings = await findings_of(tmp_path, draw(seed))
+    assert not findings, findings
+
+
+KNOWN_LIVES = {
+    "hold after the answer file": Plan(stage=ANSWERED, size=1, after=("mark_ready", "repair")),
+    "hold after a removal": Plan(stage="iso", size=1, before=("remove",)),
+    "repair before the reset": Plan(stage="iso", size=3, before=("repair",)),
+    "repair before the reset of a rehearsal": Plan(
+        kind="rehearsal", stage="iso", size=2, ha=True, before=("repair",)
+    ),
+    "loader after a repair": Plan(stage="loader", size=1, after=("repair",)),
+    "loader after a rehearsal": Plan(kind="rehearsal", stage="loader", size=1, after=("reboot",)),
+}
+
+
+@pytest.mark.parametrize("name", KNOWN_LIVES)
+async def test_a_known_life_survives_a_power_cut(tmp_path, name):
+    findings = await findings_of(tmp_path, KNOWN_LIVES[name])
+    assert not findings, findings
+
+
+async def test_an_alert_names_a_rescued_guest_that_ha_no_longer_starts(tmp_path):
+    async with replicated(tmp_path) as lab:
+        world = lab.world
+        with world.cluster.edit() as state:
+            del state.guests[0].config["onboot"]
+        lab.add_to_ha()
+        await lab.die()
+        with world.cluster.edit() as state:
+            recover(state, "pve3")
+        await lab.rescue()
+        await cut_power(world)
+        await until_provd_has_reacted(world, SURVEY_SECONDS)
+        assert lab.guest.status == "stopped"
+        findings = await unnamed_casualties(world, world.node_states())
+        assert not findings, findings

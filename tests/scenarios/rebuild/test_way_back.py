@@ -9,7 +9,6 @@ import trio
 
 from deploy.lab.cluster.corosync.membership import delete_node
 from deploy.lab.cluster.node.machine import Machine as PveRoot
-from deploy.lab.cluster.node.machine import environment_of
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase
@@ -29,12 +28,6 @@ async def in_old_system(node):
     await node.world.reported(operation, Event.HOST_OLD_SYSTEM_BOOTED)
     await node.until(Phase.IDLE)
     return operation
-
-
-async def type_at_console(node, line):
-    root = node.machine.root
-    with node.world.judge.while_owner_types():
-        await trio.run_process(["sh", "-c", line.replace(" /etc", f" {root}/etc")], env=environment_of(root))
 
 
 @pytest.mark.parametrize("size", [1, 2])
@@ -57,9 +50,9 @@ async def test_the_console_commands_of_the_plan_bring_the_node_back_and_end_the_
         [advice] = [check["advice"] for check in plan["checks"] if check["name"] == "way back"]
         operation = await in_old_system(node)
         await node.world.kill()
-        await type_at_console(node, re.findall("`(.*?)`", advice)[0])
+        await node.type_at_console(re.findall("`(.*?)`", advice)[0])
         if size == 1:
-            await type_at_console(node, "pct start 101")
+            await node.type_at_console("pct start 101")
         assert all(node.world.node_states().values())
         await node.world.start()
         assert (await node.world.until_over(operation))["outcome"] == "failed"
@@ -70,7 +63,7 @@ async def test_the_console_commands_of_the_plan_bring_the_node_back_and_end_the_
 async def test_a_guest_that_the_owner_starts_on_the_only_node_ends_the_rebuild(tmp_path):
     async with node_of(tmp_path, 1) as node:
         operation = await in_old_system(node)
-        await type_at_console(node, "pct start 101")
+        await node.type_at_console("pct start 101")
         assert "started after its backup" in (await node.world.until_over(operation))["cause"]
         await node.until_repaired()
         await node.assert_unchanged()
@@ -80,7 +73,7 @@ async def test_guests_that_may_have_run_while_provd_was_down_are_not_erased(tmp_
     async with node_of(tmp_path, 1) as node:
         operation = await in_old_system(node)
         await node.world.kill()
-        await type_at_console(node, "pct start 101")
+        await node.type_at_console("pct start 101")
         await SIMULATOR.get().skip(200)
         await node.press_reset()
         await node.world.start()
@@ -195,7 +188,7 @@ async def test_another_attempt_takes_new_backups(tmp_path):
 
 async def test_services_of_ha_that_the_owner_had_disabled_stay_so(tmp_path):
     async with node_of(tmp_path, 3) as node:
-        await type_at_console(node, "systemctl disable --now pve-ha-lrm pve-ha-crm")
+        await node.type_at_console("systemctl disable --now pve-ha-lrm pve-ha-crm")
         await node.rebuild("memory")
         await node.until_repaired()
         assert sorted(PveRoot(node.machine.root).read().disabled_units) == ["pve-ha-crm", "pve-ha-lrm"]
@@ -249,7 +242,7 @@ async def test_a_repair_finishes_when_the_dead_other_node_was_removed(tmp_path):
         await node.press_reset()
         await node.world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS)
         await node.repair()
-        await type_at_console(node, "pvecm expected 1")
+        await node.type_at_console("pvecm expected 1")
         with node.world.cluster.edit() as state:
             delete_node(state, "pve1")
         repair = await node.repair()
@@ -295,7 +288,7 @@ async def test_a_node_that_the_owner_has_enabled_after_a_change_is_backed_up_aga
             for line in await world.activity(operation)
             if line["event"] == Event.REBUILD_WAY_BACK
         ]
-        await type_at_console(node, re.findall("`(.*?)`", advice)[0])
+        await node.type_at_console(re.findall("`(.*?)`", advice)[0])
         await world.reported(operation, Event.CLUSTER_SERVICES_ENABLED)
         assert world.rows("SELECT id FROM snapshots WHERE pinned") == []
         assert "return_guests" in await node.unfinished()
