@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from datetime import timedelta
 from functools import partial
+from importlib.resources import files
 
 import trio
 from attrs import evolve
@@ -12,13 +13,14 @@ from provd.cluster.quorum_guard import release_guard
 from provd.cluster.way_back import old_system
 from provd.cluster.way_back.old_system import System
 from provd.cluster.way_back.record import own_record, update, what_changed
-from provd.domain.activity import Event, Level
+from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import ClusterFailed, HostKeyMismatch
 from provd.domain.operations import Stage
 from provd.operations.context import Context
-from provd.proxmox.commands.leave import arm_command, disarm_if_alone_command
+from provd.proxmox.commands.leave import arm_command
+from provd.proxmox.ssh.shell import shell
 from provd.store import unfinished_steps
 from provd.store.cluster import departures, way_back
 from provd.store.database import now
@@ -28,13 +30,14 @@ from provd.store.host_os import config_backup
 from provd.system.polling import Pauses
 
 ONLINE_SECONDS = 120.0
-ALONE_SECONDS = 45.0
-"""`ONLINE_SECONDS` for a node that can have quorum alone. HA needs longer to fence the others."""
-DISABLE_SECONDS = 20.0
+ALONE_SECONDS = 45
+"""How long a node that can have quorum alone runs corosync without meeting another node."""
 UNDO_SECONDS = 40.0
 POLL_SECONDS = 2.0
 REBOOTS_WITHIN = timedelta(minutes=2)
 """A system that has not begun to shut down by then has not got the command."""
+
+_MEET_NODES = files(__package__).joinpath("meet_nodes.sh").read_text()
 
 
 def is_about_to_reboot(record: WayBack, system: System) -> bool:
@@ -47,28 +50,18 @@ async def enable(context: Context, record: WayBack, *, is_alone: bool = False) -
     """Enable the old system, and record its return once the cluster has it online. Raises `ClusterFailed`.
 
     With `is_alone`, no other node could confirm that, so it does not count as back. A node with several votes
-    is disabled again if it does not meet the others.
+    is only enabled once its corosync has met another node.
     """
     assert not context.app_state.offers_installer(context.host), "its guests could run, and then be erased"
+    if may_have_quorum_alone(context, record):
+        await _meet_nodes(context)
     await update(context, is_disabled=False)
-    if is_alone:
-        await _enable_services(context, record)
-        return
-    may_split = may_have_quorum_alone(context, record)
-    cluster = None
-    try:
-        await _enable_services(context, record)
-        cluster = await _until_online(context, ALONE_SECONDS if may_split else ONLINE_SECONDS)
-    except ClusterFailed:
-        if may_split:
-            await update(context, obstacle="its corosync has not met the others, and could have quorum alone")
-        raise
-    finally:
-        if may_split and cluster is None:
-            with trio.move_on_after(DISABLE_SECONDS, shield=True):
-                await _disable_if_alone(context)
-    await release_guard(context, context.services.admin, cluster)
-    await context.app_state.change(partial(record_return, context, record))
+    done = await context.ask(old_system.command("release") if record.is_only_node else arm_command())
+    if done.exit_status != 0:
+        raise ClusterFailed(f"the old system of {context.node} could not be enabled: {done.last_lines}")
+    if not is_alone:
+        await release_guard(context, context.services.admin, await _until_online(context))
+        await context.app_state.change(partial(record_return, context, record))
 
 
 def may_have_quorum_alone(context: Context, record: WayBack) -> bool:
@@ -77,45 +70,31 @@ def may_have_quorum_alone(context: Context, record: WayBack) -> bool:
     return not record.is_only_node and (departure is None or departure.votes > 1)
 
 
-async def _enable_services(context: Context, record: WayBack) -> None:
-    done = await context.ask(old_system.command("release") if record.is_only_node else arm_command())
+async def _meet_nodes(context: Context) -> None:
+    """Start only the node's corosync, and wait until that meets another node. Raises `ClusterFailed`."""
+    done = await context.ask(shell(_MEET_NODES, str(ALONE_SECONDS)), seconds=ONLINE_SECONDS)
     if done.exit_status != 0:
-        raise ClusterFailed(f"the old system of {context.node} could not be enabled: {done.last_lines}")
+        await update(context, obstacle="its corosync has not met the others, and could have quorum alone")
+        raise ClusterFailed(
+            f"The corosync of {context.node} has not met another node. {done.last_lines}".strip(),
+            advice=[_check_corosync(context)],
+        )
 
 
-async def _disable_if_alone(context: Context) -> None:
-    """Disable the node's cluster services again, unless its corosync has met another node after all."""
-    node = context.node
-    with trio.move_on_after(DISABLE_SECONDS - 5), suppress(ClusterFailed, HostKeyMismatch):
-        if (await context.ask(disarm_if_alone_command())).exit_status == 0:
-            if System.parse(await context.ask(old_system.command())).is_disabled:
-                await update(context, is_disabled=True)
-                message = (
-                    f"the cluster services of {node} were disabled again, so that it has no quorum alone"
-                )
-                await context.report(Event.CLUSTER_SERVICES_DISABLED, message, Level.WARNING)
-            return
-    message = (
-        f"{node} may have quorum apart from the other nodes, and provd could not disable it. Switch it off"
-    )
-    await context.report(Event.HOST_POWER_OFF_NEEDED, message, Level.WARNING)
+def _check_corosync(context: Context) -> str:
+    return f"Read `journalctl -b -u corosync` there. Then run `provd host repair {context.host.hostname}`."
 
 
-async def _until_online(context: Context, seconds: float) -> Cluster:
+async def _until_online(context: Context) -> Cluster:
     pauses = Pauses(POLL_SECONDS)
-    with trio.move_on_after(seconds):
+    with trio.move_on_after(ONLINE_SECONDS):
         while True:
             with suppress(ClusterFailed):
                 cluster = await context.services.admin.cluster(context.password, avoid=context.avoided_node)
                 if (entry := cluster.node(context.node)) is not None and entry.online:
                     return cluster
             await pauses.wait()
-    raise ClusterFailed(
-        f"The cluster does not see {context.node} online.",
-        advice=[
-            f"Read `journalctl -b -u corosync` there. Then run `provd host repair {context.host.hostname}`."
-        ],
-    )
+    raise ClusterFailed(f"The cluster does not see {context.node} online.", advice=[_check_corosync(context)])
 
 
 def record_return(context: Context, record: WayBack, change: Change) -> None:
@@ -132,9 +111,8 @@ def record_return(context: Context, record: WayBack, change: Change) -> None:
     unfinished_steps.mark_guests_unfinished(db, host_id, unfinished_steps.RETURN_TO_HA, record.ignored)
     message = f"the cluster services of {context.node} are running again"
     if record.is_only_node:
-        unfinished_steps.resolve(
-            db, host_id, unfinished_steps.RELEASE_GUESTS
-        )  # An earlier attempt can list it.
+        # An earlier attempt can have listed it.
+        unfinished_steps.resolve(db, host_id, unfinished_steps.RELEASE_GUESTS)
         message = f"{context.node} starts its guests at boot again"
     change.note(context.activity(Event.CLUSTER_SERVICES_ENABLED, message))
 

@@ -30,11 +30,6 @@ systemctl disable --now pve-ha-lrm pve-ha-crm
 sync "${key%/*}"
 """
 
-_UNLESS_CONNECTED = """\
-nodes="$(LC_ALL=C corosync-quorumtool -s | sed -n 's/^Nodes: *//p')"
-[ "${nodes:-0}" -le 1 ] || exit 0
-"""
-
 # systemd stops corosync-qdevice with corosync, but does not start it again.
 _ARM = """\
 key="${PROVD_ROOT:-}/etc/corosync/authkey"
@@ -177,11 +172,6 @@ def disarm_command() -> str:
     It stops the HA services, but corosync runs until it is stopped.
     """
     return shell(_DISARM)
-
-
-def disarm_if_alone_command() -> str:
-    """Return the command that disarms the node and stops its corosync, unless that sees another node."""
-    return shell(f"{_UNLESS_CONNECTED}{_DISARM}systemctl stop corosync\n")
 
 
 def arm_command() -> str:

@@ -187,7 +187,7 @@ async def test_a_node_with_most_votes_is_disabled_again_if_it_stays_alone(tmp_pa
         if is_cancelled:
             await node.cancel(repair)
         await world.until_over(repair)
-        assert not system.read().corosync
+        await until(lambda: not system.read().corosync)
         assert not system.path("/etc/corosync/authkey").exists()
         assert world.cluster.read().quorate
         await world.when(node.unfinished, lambda steps: "provd host repair" in steps["return_old_system"])

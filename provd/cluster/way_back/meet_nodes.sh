@@ -1,0 +1,44 @@
+# shellcheck shell=sh
+# Starts only corosync on a disabled node that can have quorum alone, and waits $1 seconds for another node.
+# If none comes, it disables the node again, and exits with 3. That goes on if provd loses the connection.
+#
+# The node's /etc/pve can still have guests that run elsewhere by now, so nothing may start them meanwhile.
+# HA's services stay off, and pve-guests, which waits for quorum, is paused. It refuses to be stopped.
+
+key="${PROVD_ROOT:-}/etc/corosync/authkey"
+seconds="$1"
+
+has_met() {
+    nodes="$(LC_ALL=C corosync-quorumtool -s 2>/dev/null | sed -n 's/^Nodes: *//p')"
+    [ "${nodes:-0}" -gt 1 ]
+}
+
+wait_for_nodes() {
+    until has_met; do
+        [ "$((seconds -= 1))" -gt 0 ] || return 3
+        sleep 1
+    done
+}
+
+has_met && exit
+# It is enabled already, perhaps by hand. Without corosync, its HA services would reset it.
+if [ -e "$key" ]; then
+    systemctl start corosync && wait_for_nodes
+    exit
+fi
+
+# sshd answers before the boot has reached pve-guests.
+while [ "$(systemctl is-active pve-guests)" = inactive ] && systemctl list-jobs --no-legend | grep -qF pve-guests; do
+    [ "$((seconds -= 1))" -gt 20 ] || { echo "Its boot has not reached pve-guests yet." >&2 && exit 1; }
+    sleep 1
+done
+if [ "$(systemctl is-active pve-guests)" = activating ]; then
+    systemctl kill --signal=STOP pve-guests || exit
+    # Before it goes on, pmxcfs has to take over the files of the other nodes, or to notice the lost quorum.
+    trap 'sleep 5; systemctl kill --signal=CONT pve-guests' EXIT
+fi
+cp -p "$key.disarmed-by-provd" "$key" && systemctl start corosync >/dev/null 2>&1 && wait_for_nodes && exit
+rm -f "$key"
+sync "${key%/*}"
+systemctl stop corosync >/dev/null 2>&1 || { trap - EXIT && exit 1; }
+exit 3
