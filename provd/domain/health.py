@@ -91,8 +91,6 @@ class Reading:
     """When provd first missed it."""
     silent_since: datetime | None = None
     """When it stopped answering. Unlike `away_since`, an answer from outside the cluster ends that too."""
-    offline_since: datetime | None = None
-    """When another node first reported it as offline. It has made no backup or replica since then."""
     expected: bool = False
     """An operation or a maintenance has explained that it is away."""
     is_locked_out: bool = False

@@ -58,6 +58,7 @@ from provd.proxmox.read.placement.migrations import read_migrations
 from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.proxmox.ssh.shell import shell
 from provd.store.cluster.nodes import KnownNode
+from provd.store.guests.future_dates import FutureDates
 from provd.system.keys import KeyPair
 from provd.system.ssh.ssh_client import Completed, Session, connect, learn_host_key
 
@@ -111,6 +112,10 @@ class ClusterAdmin:
     @property
     def paused_replication(self) -> Mapping[int, PausedReplication]:
         return self._connection.paused_replication
+
+    @property
+    def future_dates(self) -> FutureDates:
+        return self._connection.future_dates
 
     @property
     def has_cluster(self) -> bool:

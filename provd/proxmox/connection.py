@@ -43,6 +43,7 @@ from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Store, now
 from provd.store.guests import infrastructure_guests as servers
 from provd.store.guests import known_guests
+from provd.store.guests.future_dates import FutureDates
 from provd.store.host_changes import AppState
 
 NODE_TIMEOUT_SECONDS = 30
@@ -265,6 +266,10 @@ class ClusterConnection:
     @property
     def paused_replication(self) -> Mapping[int, PausedReplication]:
         return self._store.read_cached(paused_replication.by_guest)
+
+    @property
+    def future_dates(self) -> FutureDates:
+        return FutureDates(self._store)
 
     async def _remember_guests(self, listed: Sequence[Guest]) -> None:
         guests = self._store.read(lambda db: known_guests.after(db, listed))

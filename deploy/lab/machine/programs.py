@@ -6,8 +6,8 @@ Tests can check the calls, and scripts on a simulated machine cannot reboot or c
 from pathlib import Path
 from shlex import quote
 
-from deploy.lab.cluster.node import switch
-from deploy.lab.machine import clients, clock, kernels
+from deploy.lab.cluster.node import clock, switch
+from deploy.lab.machine import clients, kernels
 from deploy.lab.machine.packages import APT_GET, LIST_VERSIONS
 from deploy.lab.machine.root_directory import write_file
 

@@ -1,7 +1,7 @@
 """Tells from the configuration backup of a dead node on which of its disks a volume was."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from datetime import datetime, tzinfo
+from datetime import tzinfo
 from functools import cached_property
 
 from attrs import evolve, frozen
@@ -33,8 +33,6 @@ class DeadNode:
     new_disks: Sequence[Disk] | None = None
     """The disks of its next machine, or None if provd has not seen them."""
     addresses: frozenset[str] = frozenset()
-    failed_at: datetime | None = None
-    """When it was known to be down. A copy of its guests with a later time was dated by a wrong clock."""
 
     @cached_property
     def zone(self) -> tzinfo | None:

@@ -1,7 +1,6 @@
 """The state that all queries about the guests of one dead node share."""
 
 from collections.abc import Callable, Collection, Mapping, Sequence
-from datetime import datetime
 from functools import cache, cached_property, partial
 
 from attrs import Factory, evolve, frozen
@@ -12,12 +11,10 @@ from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import Location, locate
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Place
-from provd.domain.guests.copy_time import TimeRange, range_of
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.proxmox.read import backups
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.probe import ClusterObservation, Probe
-from provd.system import clock
 
 LISTED_TOGETHER = 100
 """For how many guests one command lists the backups. Its output has a limit."""
@@ -80,19 +77,12 @@ class GuestQuery:
         listed = await self.probe.ask(nodes, backups.read_backups, storage, vmids, self.dead.zone)
         if isinstance(listed, NoAnswer):
             return listed
+        range_of = partial(self.view.future_dates.range_of, guest.vmid)
         return [
-            evolve(backup, time_range=backup.time_range or self.range_of_copy(guest, backup.at))
+            evolve(backup, time_range=await range_of(backup.at, backup.time_range))
             for backup in listed
             if backup.vmid == guest.vmid and backup.kind == guest.kind
         ]
-
-    def range_of_copy(self, guest: StoredGuest, at: datetime) -> TimeRange | None:
-        """Return the possible times of a copy that is dated after its guest has stopped, or else None.
-
-        The failure of the node is the limit, so that the doubt does not end when that date has passed.
-        """
-        failed_at = self.dead.failed_at if guest.node == self.node else None
-        return range_of(at, failed_at or clock.now())
 
     def has_listed_none(self, storage: str, node: str, guest: StoredGuest) -> bool:
         """Whether the node has already listed this storage, and found no backup with the guest's ID."""

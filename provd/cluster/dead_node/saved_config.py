@@ -12,14 +12,12 @@ from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.store.database import Db
 from provd.store.host_os import config_backup
-from provd.store.monitoring import node_readings
 
 
 async def dead_node(old_system: SystemReader, host: Host, node: Node | None) -> DeadNode:
     """Return what the best readable configuration backup of an offline node tells about it."""
     _, old, _ = await open_settings(old_system, host, None)
-    failed_at = old_system.store.read(lambda db: node_readings.offline_since(db, host.hostname))
-    return DeadNode(old, None, known_addresses(host, node, old), failed_at)
+    return DeadNode(old, None, known_addresses(host, node, old))
 
 
 async def open_settings(

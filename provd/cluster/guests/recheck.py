@@ -12,7 +12,7 @@ from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.lost_storages import stopped_servers
 from provd.cluster.dead_node.rescue_cache import RescueCache
 from provd.cluster.dead_node.saved_config import dead_node
-from provd.cluster.guests.task_list import record, replaced_system
+from provd.cluster.guests.task_list import record
 from provd.domain.errors import ClusterFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.guest_orders import GuestOrder
@@ -71,7 +71,7 @@ class GuestObserver:
         An order with a target comes from a plan, which has just read the storages, so those are reused.
         """
         view = await ClusterObservation.read(context.services.admin)
-        dead = context.store.read(lambda db: replaced_system(db, context.host_id))
+        dead = None
         if context.node not in view.online:
             node = view.cluster.node(context.node) if view.cluster is not None else None
             dead = await dead_node(context.services[SystemReader], context.host, node)

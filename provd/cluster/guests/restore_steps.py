@@ -12,7 +12,7 @@ from provd.cluster.dead_node.guests import read_recoveries
 from provd.cluster.guests.recheck import run_on_node
 from provd.cluster.guests.restore_volumes.commands import settle_command
 from provd.cluster.guests.run_orders import carry_out
-from provd.cluster.guests.task_list import is_settled, known_guests, record, replaced_system
+from provd.cluster.guests.task_list import is_settled, known_guests, record
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.data_sources import awaited_servers
@@ -183,8 +183,7 @@ async def _list(context: Context, *, adds: bool) -> Sequence[GuestRecovery]:
         raise ClusterFailed(f"{context.node} is not online in the cluster")
     others = context.store.read(lambda db: known_guests(db, context.host_id))
     others = {*others, *discarded(context)}
-    dead = context.store.read(lambda db: replaced_system(db, context.host_id))
-    recoveries = await read_recoveries(partial(run_on_node, context), view, context.node, others, dead=dead)
+    recoveries = await read_recoveries(partial(run_on_node, context), view, context.node, others)
     await context.app_state.change(partial(_record, context, recoveries, discarded(context), adds=adds))
     return recoveries
 

@@ -1,7 +1,6 @@
 """Keeps a host's task list, the guests that still need action, in sync with the cluster."""
 
 from collections.abc import Collection, Sequence
-from datetime import UTC, datetime
 from functools import partial
 
 from attrs import evolve, frozen
@@ -22,7 +21,6 @@ from provd.store.guests import guest_orders
 from provd.store.host_changes import AppState, Change
 from provd.store.host_os import config_backup
 from provd.store.monitoring import node_readings
-from provd.store.recovery import replace
 
 
 def record(
@@ -69,18 +67,6 @@ def known_guests(db: Db, host_id: HostId) -> Collection[int]:
     return {*(task.vmid for task in guest_orders.of(db, host_id)), *(backup.facts.guests if backup else ())}
 
 
-def replaced_system(db: Db, host_id: HostId) -> DeadNode:
-    """Return the time of the failure that led to the host's replacement, unless it has failed again."""
-    past = replace.current(db, host_id)
-    if (
-        past is None
-        or past.failed_at is None
-        or any(task.is_provisional for task in guest_orders.of(db, host_id))
-    ):
-        return DeadNode()
-    return DeadNode(failed_at=datetime.fromtimestamp(past.failed_at, UTC))
-
-
 @frozen(eq=False)
 class TaskList:
     """The list of a host's guests that still need action after its node has died or was rebuilt."""
@@ -107,11 +93,7 @@ class TaskList:
         is_offline = node is None or not node.online
         recoveries: Sequence[GuestRecovery] = ()
         if is_offline or read(lambda db: guest_orders.of(db, host_id)):
-            dead = (
-                await dead_node(self.old_system, host, node)
-                if is_offline
-                else read(partial(replaced_system, host_id=host_id))
-            )
+            dead = await dead_node(self.old_system, host, node) if is_offline else DeadNode()
             recoveries = await read_recoveries(
                 partial(run_on, self.old_system.admin),
                 view,

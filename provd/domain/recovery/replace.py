@@ -71,8 +71,6 @@ class Replacement:
     restores: tuple[GuestRestore, ...] = ()
     stopped: tuple[int, ...] = ()
     """The guests that were off when the node was last seen."""
-    failed_at: int | None = None
-    """The timestamp at which the old system was known to be down."""
     infrastructure_guests: Annotated[tuple[GuestRole, ...], override(rename="servers")] = ()
     """The roles of the guests that have died with the node."""
     starts: tuple[int, ...] = ()

@@ -399,11 +399,9 @@ def _seen(name: str, old: Reading, found: Poll, at: datetime) -> Reading:
     if best is None and old.contact is Contact.UNLISTED:
         return old
     closed = best.ha_maintenance if best is not None else None
-    offline_since = old.offline_since or (at if contact is Contact.OFFLINE else None)
     return evolve(
         old,
         contact=contact,
-        offline_since=None if contact in (Contact.ONLINE, Contact.CUT_OFF) else offline_since,
         refusal=found.refusal(name) if contact is Contact.UNKNOWN else "",
         away_since=None if contact is Contact.ONLINE else old.away_since or at,
         silent_since=None if contact in (Contact.ONLINE, Contact.CUT_OFF) else old.silent_since or at,

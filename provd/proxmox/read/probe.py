@@ -17,6 +17,7 @@ from provd.domain.recovery.paused_replication import PausedReplication
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import Run
 from provd.store.database import now
+from provd.store.guests.future_dates import FutureDates
 from provd.system.ssh.ssh_client import Completed
 
 T = TypeVar("T")
@@ -51,6 +52,7 @@ class ClusterObservation:
     """The replication jobs, or None if provd could not read them."""
     infrastructure_guests: InfrastructureGuests = Factory(InfrastructureGuests)
     paused: Mapping[int, PausedReplication] = Factory(dict)
+    future_dates: FutureDates = Factory(FutureDates)
 
     @classmethod
     def of(cls, survey: Survey) -> Self:
@@ -77,6 +79,7 @@ class ClusterObservation:
             jobs=jobs,
             infrastructure_guests=admin.infrastructure_guests,
             paused=admin.paused_replication,
+            future_dates=admin.future_dates,
         )
 
     @property

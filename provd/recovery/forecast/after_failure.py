@@ -65,7 +65,7 @@ class SimulatedRecoveryReader(RecoveryReader):
         Guests that have not come back count as down. In a manual recovery none does, because the owner can
         also reach the data of a server that does not come back.
         """
-        view = ClusterObservation.of(death.afterwards)
+        view = evolve(ClusterObservation.of(death.afterwards), future_dates=death.today.view.future_dates)
         back = {vmid for vmid, guest in known.items() if guest.way not in (Way.NONE, Way.BY_HAND)}
         assumed = evolve(
             death.today,

@@ -45,7 +45,6 @@ from provd.store.cluster import node_machines
 from provd.store.database import Db
 from provd.store.guests import final_backup
 from provd.store.host_os import config_backup
-from provd.store.monitoring import node_readings
 from provd.store.recovery import failback, forecast
 from provd.store.recovery import move as moves
 
@@ -91,14 +90,11 @@ class ReplacementReader:
         former = facts.config_backup.facts.guests if facts.config_backup is not None else ()
         run = partial(run_on, self.old_system.admin)
         view = ClusterObservation.of(facts.survey)
-        view = evolve(view, paused=self.old_system.admin.paused_replication)
-        failed_at = self.old_system.store.read(
-            lambda db: node_readings.offline_since(db, facts.host.hostname)
-        )
-        dead = evolve(_old_node(facts), failed_at=failed_at)
+        admin = self.old_system.admin
+        view = evolve(view, paused=admin.paused_replication, future_dates=admin.future_dates)
         try:
             recoveries = await read_recoveries(
-                run, view, facts.node, former, dead=dead, backed_up_guests=facts.backed_up_guests
+                run, view, facts.node, former, dead=_old_node(facts), backed_up_guests=facts.backed_up_guests
             )
             return evolve(facts, guests=recoveries)
         except ClusterFailed as exc:

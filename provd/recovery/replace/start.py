@@ -1,7 +1,6 @@
 """Checks the request to replace a dead node, and starts it. Its steps are in `operation.py`."""
 
 from collections.abc import Collection, Sequence
-from datetime import datetime
 
 from attrs import frozen
 
@@ -60,8 +59,7 @@ class ReplaceStarter:
                 f"confirm which network card takes which old name. provd proposes {proposal}", "cards"
             )
         stopped = self.app_state.store.read(lambda db: node_readings.stopped_guests(db, facts.host.hostname))
-        failed_at = self.app_state.store.read(lambda db: node_readings.offline_since(db, facts.host.hostname))
-        options = options_of(report, facts, _restores(facts, stopped), stopped, failed_at)
+        options = options_of(report, facts, _restores(facts, stopped), stopped)
         await self._end_inspection(facts, by)
         async with with_temporary_key(
             self.reader.manual_install_reader, request.manual_install, options
@@ -89,7 +87,6 @@ def options_of(
     facts: ReplacementFacts,
     restores: Sequence[GuestRestore] = (),
     stopped: Collection[int] = (),
-    failed_at: datetime | None = None,
 ) -> ReplaceOptions:
     """Build the options of the replace operation from the checked facts and the guests to restore."""
     request = facts.request
@@ -134,7 +131,6 @@ def options_of(
             root_key="".join(root_key),
             restores=tuple(restores),
             stopped=tuple(sorted(stopped)),
-            failed_at=int((failed_at or facts.newcomer.at).timestamp()),
             infrastructure_guests=tuple(
                 role for server in facts.prediction.infrastructure_guests for role in server.guest.serves
             ),

@@ -1,7 +1,6 @@
 """What provd last saw of each node of the cluster."""
 
 from collections.abc import Mapping
-from datetime import datetime
 
 from provd.domain.health import Contact, Reading
 from provd.store.database import Db
@@ -20,11 +19,6 @@ def replace_all(db: Db, readings: Mapping[str, Reading]) -> None:
         "INSERT INTO node_readings VALUES (?, ?)",
         [(name, to_plain_json(reading)) for name, reading in readings.items()],
     )
-
-
-def offline_since(db: Db, name: str) -> datetime | None:
-    """Return since when the cluster reports this node as offline, or None if it does not."""
-    return everyone(db).get(name, Reading()).offline_since
 
 
 def stopped_guests(db: Db, name: str) -> set[int]:

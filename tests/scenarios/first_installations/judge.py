@@ -2,7 +2,7 @@
 
 import re
 
-from deploy.lab.machine.clock import seconds_ahead
+from deploy.lab.cluster.node.clock import seconds_ahead
 from scenarios.first_installations.generator import CREATE, FORMER
 from scenarios.first_installations.site import INHERITED, OWNERS
 

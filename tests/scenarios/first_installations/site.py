@@ -9,8 +9,8 @@ import yaml
 from attrs import Factory, define, evolve
 
 from deploy.lab.cluster.guests import guest_files
+from deploy.lab.cluster.node.clock import set_ahead
 from deploy.lab.cluster.state import Guest
-from deploy.lab.machine.clock import set_ahead
 from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.machine.root_directory import write_file
 from scenarios.first_installations.generator import CREATE, FORMER, ROUTER, Draw

@@ -9,6 +9,7 @@ import pytest
 import trio
 from attrs import evolve, frozen
 
+from deploy.lab.cluster.guests import ha
 from deploy.lab.cluster.storage import contents
 from deploy.lab.runtime import SIMULATOR, true_time
 from provd.proxmox.read import backups as backup_reader
@@ -222,19 +223,37 @@ async def test_a_doubtful_backup_does_not_stand_in_for_the_replica(tmp_path):
         assert "choose another node or backup" in said
 
 
-async def test_a_doubt_outlasts_the_date_that_was_in_the_future(tmp_path):
+async def refuse_until_the_date_has_passed(night):
+    """Date the backup on the backup server in the future, try a rescue, and let that time come."""
+    with night.owner.world.cluster.edit() as state:
+        backups = contents.storage_of(state, "pbs").backups
+        backups.update(dict.fromkeys(backups, true_time() + 900))
+    assert (await night.run(RESCUE))[0] == 1
+    await SIMULATOR.get().skip(1200)
+
+
+async def test_a_doubt_outlasts_its_date_a_restart_a_replacement_and_another_failure(tmp_path):
     async with dead_node(tmp_path, evolve(APP, backups=(Backup("pbs", HOUR),))) as night:
         world = night.owner.world
-        with world.cluster.edit() as state:
-            backups = contents.storage_of(state, "pbs").backups
-            backups.update(dict.fromkeys(backups, true_time() + 900))
-        await world.call("POST", "/api/cluster")
-        assert (await night.run(RESCUE))[0] == 1
-        await SIMULATOR.get().skip(1200)
-        for _ in range(2):
-            status, said = await night.recover("--accept-missing")
-            assert (status, night.running_age) == (1, None)
+        await refuse_until_the_date_has_passed(night)
+        await world.restart_killed()
+        status, _ = await night.recover("--accept-missing")
+        assert (status, night.running_age) == (1, None)
+        await world.power_off(night.owner.site.machines["pve3"])
+        status, said = await night.run(RESCUE)
+        assert (status, night.running_age) == (1, None)
         assert "cannot tell whether its backup or its replica is newer" in said
+
+
+async def test_a_doubt_follows_a_guest_that_ha_has_moved(tmp_path):
+    backups = (Backup("pbs", 5 * HOUR), Backup("nas", HOUR))
+    async with dead_node(tmp_path, evolve(APP, ha="anywhere", replica="", backups=backups)) as night:
+        await refuse_until_the_date_has_passed(night)
+        with night.owner.world.cluster.edit() as state:
+            ha.recover(state, "pve3")
+        status, said = await night.run(RESCUE)
+        assert (status, night.running_age) == (1, None)
+        assert "cannot tell which of its backups is the newest" in said
 
 
 async def test_in_one_time_zone_an_unread_header_is_no_doubt(tmp_path, monkeypatch):

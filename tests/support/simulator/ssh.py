@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 
 import trio
 
-from deploy.lab.machine.clock import seconds_ahead
+from deploy.lab.cluster.node.clock import seconds_ahead
 from deploy.lab.machine.processes import kill_tree
 from deploy.lab.machine.ssh import sshd
 from provd.domain.errors import SshFailed

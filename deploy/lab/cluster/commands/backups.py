@@ -21,11 +21,11 @@ from deploy.lab.cluster.commands.guest_command import (
     split,
 )
 from deploy.lab.cluster.guests import guest_files
+from deploy.lab.cluster.node import clock
 from deploy.lab.cluster.node.machine import Machine
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Guest, Storage
 from deploy.lab.cluster.storage import contents, space
-from deploy.lab.machine import clock
 from deploy.lab.runtime import true_time
 
 STUB_WITH_IDENTITY = (

@@ -18,6 +18,7 @@ from provd.proxmox.read.own_guest import OwnGuest
 from provd.recovery.forecast import forecaster, obstacles
 from provd.recovery.forecast.side_effects.own_facts import Destination, OwnFacts
 from provd.recovery.rescue.collect import RescueReader
+from provd.store.guests.future_dates import FutureDates
 from support import backup_headers
 from support.fake_root import FakeRoot
 
@@ -54,7 +55,7 @@ class ScriptedCluster:
                 node.program(program, body)
             for path in ("var/lib/vz/file", "mnt/data/file", "srv/file", "etc/pve/nodes/file"):
                 node.put(path, "")
-        admin = SimpleNamespace(open_node=self._open, paused_replication={})
+        admin = SimpleNamespace(open_node=self._open, paused_replication={}, future_dates=FutureDates())
         connection = SimpleNamespace(survey=self._survey)
         self.own_guest = connection.own_guest = OwnGuest(lambda: {"bc:24:11:00:00:99"})
         old_system = SimpleNamespace(admin=admin, connection=connection, store=store)
