@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 
-from provd.cluster.ceph.steps import END_NOOUT
+from provd.cluster.ceph.steps import END_NOOUT, START_CEPH
 from provd.cluster.drain.steps import END_MAINTENANCE
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
 from provd.domain.hosts import Host
 from provd.store import unfinished_steps
-from provd.store.cluster import nodes, way_back
+from provd.store.cluster import departures, nodes, way_back
 from provd.store.database import Db
 from provd.store.guests import final_backup
 
@@ -21,12 +21,20 @@ def commands_by_hand(db: Db, host: Host, *, stays: bool = True) -> Iterator[str]
     node = next(
         (known.name for known in nodes.everyone(db) if known.name.lower() == host.hostname), host.hostname
     )
+    stays = stays and (
+        host.hostname not in departures.gone(db) or unfinished_steps.RELEASE_GUESTS in unfinished
+    )
     if stays:
         yield from _for_old_system(db, host, node)
     if unfinished_steps.ARM_HA in unfinished:
         yield "To arm HA, run `ha-manager crm-command arm-ha` on a node with quorum"
     if not stays:
         return
+    if START_CEPH.name in unfinished:
+        yield (
+            f"If {node} had a Ceph monitor, manager or metadata server, create it there again with "
+            "`pveceph mon create`, `pveceph mgr create` or `pveceph mds create`"
+        )
     if END_NOOUT.name in unfinished:
         yield f"To clear Ceph's flag, run `ceph osd unset-group noout {node}`"
     if END_MAINTENANCE.name in unfinished:
@@ -40,6 +48,14 @@ def _for_old_system(db: Db, host: Host, node: str) -> Iterator[str]:
     console = f"To keep the old system of {node}, start it, and run at its console:"
     record = way_back.of(db, host.id)
     if record is not None and not record.is_back:
+        if record.obstacle:
+            yield f"provd has not brought the old system of {node} back, because {record.obstacle}"
+        departure = departures.of(db, record.operation_id)
+        if not record.is_only_node and departure is not None and departure.votes > 1:
+            yield (
+                f"{node} has several votes. Enable it only while its corosync link works, or it can have "
+                "quorum apart from the other nodes, and guests can run twice"
+            )
         command = RELEASE_GUESTS if record.is_only_node else enable_command(has_qdevice=record.has_qdevice)
         yield f"{console} `{command}`"
     elif unfinished_steps.RELEASE_GUESTS in unfinished_steps.steps(db, host.id):

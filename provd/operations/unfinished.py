@@ -54,7 +54,8 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
     record = way_back.of(change.db, host_id)
     if step == unfinished_steps.RELEASE_GUESTS:
         raise Conflict(
-            f"provd has not seen the hold on the guests of {host.hostname} gone.", advice=[messages[step]]
+            f"provd has not seen the hold on the guests of {host.hostname} gone.",
+            advice=[messages[step], "If provd no longer manages it, remove the host."],
         )
     if step == unfinished_steps.RETURN_OLD_SYSTEM and record is not None and record.is_disabled:
         raise Conflict(

@@ -35,6 +35,6 @@ def check_local_boot(records: LoaderRecords, host: Host) -> Check | None:
         "boot loader",
         f"{name} may not reach its disk at its next boot. It needs provd's boot loader for that "
         "(`local_boot: sanboot`), but gets none, because the last one has stalled.",
-        advice="Put its disk first in the boot order, and remove that option. Or let a loader prove that it "
-        f"works, with `provd host rebuild {name} --rehearse`.",
+        advice="Put its disk first in the boot order, and remove that option. Or start it from its disk in "
+        f"the boot menu, and let a loader prove that it works, with `provd host rebuild {name} --rehearse`.",
     )

@@ -38,6 +38,8 @@ REBOOTS_WITHIN = timedelta(minutes=2)
 """A system that has not begun to shut down by then has not got the command."""
 
 _MEET_NODES = files(__package__).joinpath("meet_nodes.sh").read_text()
+_HAS_MET_NONE = 3
+"""The exit status of that script."""
 
 
 def is_about_to_reboot(record: WayBack, system: System) -> bool:
@@ -73,12 +75,13 @@ def may_have_quorum_alone(context: Context, record: WayBack) -> bool:
 async def _meet_nodes(context: Context) -> None:
     """Start only the node's corosync, and wait until that meets another node. Raises `ClusterFailed`."""
     done = await context.ask(shell(_MEET_NODES, str(ALONE_SECONDS)), seconds=ONLINE_SECONDS)
-    if done.exit_status != 0:
-        await update(context, obstacle="its corosync has not met the others, and could have quorum alone")
+    if done.exit_status == _HAS_MET_NONE:
+        await update(context, obstacle="its corosync has not met the others")
         raise ClusterFailed(
-            f"The corosync of {context.node} has not met another node. {done.last_lines}".strip(),
-            advice=[_check_corosync(context)],
+            f"The corosync of {context.node} has not met another node.", advice=[_check_corosync(context)]
         )
+    if done.exit_status != 0:
+        raise ClusterFailed(f"the old system of {context.node} could not be enabled: {done.last_lines}")
 
 
 def _check_corosync(context: Context) -> str:

@@ -89,8 +89,8 @@ def hold_message(hostname: str) -> str:
     """Return the text of the unfinished step for a hold on the guests that has outlasted the way back."""
     return (
         f"If {hostname} still has its old system, that starts no guest at boot. A new installation ends this "
-        "hold. To keep that system, start it, mark the host as ready, and run "
-        f"`provd host repair {hostname}`."
+        f"hold. To keep that system, start it. Run `provd host repair {hostname} --mark-ready` if the host "
+        f"has failed, and then `provd host repair {hostname}`."
     )
 
 

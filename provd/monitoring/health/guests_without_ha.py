@@ -9,6 +9,7 @@ from provd.domain.cluster.cluster import program_of
 from provd.domain.guests.last_guests import LastGuest
 from provd.domain.health import Contact
 from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Finding, Unseen, host_action
 from provd.monitoring.health.nodes import NodeReport
 from provd.store import hosts, operations, unfinished_steps
@@ -81,7 +82,9 @@ def _alert(db: Db, taken: _Taken, guest: LastGuest, node: str) -> Alert:
     host = taken.host
     remedy = f"To start it, run `{program_of(guest.kind)} start {guest.vmid}` on {node}."
     if host is not None and taken.awaits_repair:
-        remedy = f"To start it, run `provd host repair {host.hostname}`."
+        repair = f"provd host repair {host.hostname}"
+        needs_mark = host.state is State.FAILED and not way_back.has_failed_early(db, host)
+        remedy = f"To start it, run {f'`{repair} --mark-ready`, and then ' if needs_mark else ''}`{repair}`."
     elif host is not None and guest_orders.of(db, host.id, guest.vmid):  # Its disks may be missing or old.
         remedy = f"`provd host guests {host.hostname}` shows the command that starts it."
     return Alert(

@@ -2,8 +2,8 @@
 INSERT OR IGNORE INTO leftovers (host_id, step, message)
 SELECT hosts.id, 'release_guests',
        'If ' || hosts.hostname || ' still has its old system, that starts no guest at boot. A new installation '
-       || 'ends this hold. To keep that system, start it, mark the host as ready, and run `provd host repair '
-       || hosts.hostname || '`.'
+       || 'ends this hold. To keep that system, start it. Run `provd host repair ' || hosts.hostname
+       || ' --mark-ready` if the host has failed, and then `provd host repair ' || hosts.hostname || '`.'
   FROM steps
   JOIN operations ON operations.id = steps.operation_id
   JOIN hosts ON hosts.id = operations.host_id

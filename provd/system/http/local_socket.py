@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from provd.domain.errors import ConfigError
+from provd.domain.operations import BY_PROVD
 
 NAME = "provd.sock"
 SERVICE = Path("/run/provd") / NAME
@@ -52,6 +53,8 @@ def connected_user(sock: socket.socket) -> str:
     """Return the name of the user whose process has connected to a Unix socket."""
     _, uid, _ = struct.unpack("3i", sock.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
     try:
-        return pwd.getpwuid(uid).pw_name
+        name = pwd.getpwuid(uid).pw_name
     except KeyError:
         return f"user {uid}"
+    # In the container, the owner's commands run as provd's user. The bare name means the daemon itself.
+    return f"user {name}" if name == BY_PROVD else name

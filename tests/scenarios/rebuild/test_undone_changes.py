@@ -94,7 +94,7 @@ async def test_the_hold_on_the_guests_is_listed_until_a_repair_has_ended_it(tmp_
         assert "starts no guest at boot" in (await alerts(world))["leftovers:pve3"]["message"]
         assert (is_held(node), running(world)) == (True, set())
 
-        [command] = re.findall("`provd (.*?)`", (await node.unfinished())["release_guests"])
+        _mark_ready, command = re.findall("`provd (.*?)`", (await node.unfinished())["release_guests"])
         await follow(world, *command.split(), "--wait")
         await node.assert_unchanged()
         await reset(node)
@@ -191,6 +191,8 @@ async def test_a_node_with_most_votes_is_disabled_again_if_it_stays_alone(tmp_pa
         assert not system.path("/etc/corosync/authkey").exists()
         assert world.cluster.read().quorate
         await world.when(node.unfinished, lambda steps: "provd host repair" in steps["return_old_system"])
+        advice = " ".join((await world.call("GET", "/api/cluster/connection/unfinished"))["changes"])
+        assert advice.index("only while its corosync link works") < advice.index("systemctl enable")
 
         set_link(node, is_up=True)
         assert (await node.repair())["outcome"] == "done"
@@ -217,13 +219,13 @@ async def test_a_guest_that_waits_without_ha_for_a_repair_gets_an_alert(tmp_path
         world = node.world
         await fail_after_answer_file(node)
         await reset(node)
-        await follow(world, "host", "repair", NAME, "--mark-ready")
         await world.call("POST", "/api/cluster")
         alert = (await world.when(partial(alerts, world), lambda found: "guest_off:101" in found))[
             "guest_off:101"
         ]
-        [command] = re.findall("`provd (.*?)`", alert["message"])
-        await follow(world, *command.split(), "--wait")
+        mark, repair = re.findall("`provd (.*?)`", alert["message"])
+        await follow(world, *mark.split())
+        await follow(world, *repair.split(), "--wait")
         await node.assert_unchanged()
         assert "guest_off:101" not in await alerts(world)
 
@@ -277,3 +279,10 @@ async def test_a_host_that_needs_its_loader_is_warned_until_a_rehearsal_has_work
         started = await follow(world, *command.split(), "--shut-down-guests", "--yes", "-o", "json")
         assert (await world.until_over(json.loads(started)))["outcome"] == "done"
         assert "boot_loader:pve3" not in await alerts(world)
+
+
+async def test_a_node_that_has_left_gets_no_commands_for_its_old_system(tmp_path):
+    async with node_of(tmp_path, 3) as node:
+        await fail_after_answer_file(node)
+        advice = " ".join((await node.world.call("GET", "/api/cluster/connection/unfinished"))["changes"])
+        assert not re.search("pvesr enable|startall", advice)
