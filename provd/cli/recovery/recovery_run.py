@@ -114,13 +114,11 @@ class Recovery:
 
     def _after_replication(self, answer: views.NextStepView) -> views.NextStepView:
         """Wait for the jobs that a restore has paused, which provd puts back after the operation's end."""
-        if self.waits and not self.dry_run and not answer["guests"]:
-            for _ in range(REPLICATION_SECONDS // POLL_SECONDS):
-                if answer.get("unfinished_replication") != "paused":
-                    break
-                clock.sleep(POLL_SECONDS)
-                answer = self._next_step()
-            if answer["step"] != "none":
+        for _ in range(REPLICATION_SECONDS // POLL_SECONDS if self.waits and not self.dry_run else 0):
+            if answer.get("unfinished_replication") != "paused" or answer["guests"]:
+                break
+            clock.sleep(POLL_SECONDS)
+            if (answer := self._next_step())["step"] != "none":
                 raise Failed(answer["message"])
         return answer
 
