@@ -29,6 +29,7 @@ HARMLESS = {"cancel", "repair", "check", "reboot", "rehearse", "protect", "unpro
 PATIENCE_SECONDS = 600
 SURVEY_SECONDS = 300
 MOST_RESETS = 3
+MOST_REPAIRS = 6
 
 
 @frozen(kw_only=True)
@@ -196,7 +197,7 @@ class Life:
             await self.world.watch(count, lambda now: now != before)
             nursery.cancel_scope.cancel()
 
-        while True:
+        for _ in range(MOST_REPAIRS):
             if operation := await self.owner.running_operation():
                 await self._wait_for(operation)
             before = await count()
@@ -206,6 +207,7 @@ class Life:
                 nursery.cancel_scope.cancel()
             if await count() == before:
                 return
+        raise AssertionError("provd starts one operation after the other")
 
     async def _findings(self, nodes):
         if "decommission" in self.taken and self.owner.has_removed_host:

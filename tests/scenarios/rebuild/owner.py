@@ -41,7 +41,7 @@ NOT_DRAWN = {
     "only reads": r"\[(More|Wrap|Time since start|Full screen|Copy|Text|NDJSON|Load all|Fault report.*)\]"
     r"|\[(Download .*|Open .*|Check again|Check now|Show .*)\].*|journalctl .*|.* --dry-run"
     r"|provd (doctor|(recovery )?status|recovery check.*|operation (show|log) .*)"
-    r"|provd host (show|unfinished|guests|files) pve3",
+    r"|pvecm status|provd host (show|unfinished|guests|files) pve3",
     "changes only what provd stores": r"\[(Edit…|Boot options…|Change product…|Back up now)\]"
     r"|provd host edit pve3 --boot-mode original",
     "needs a BMC, a tool or another machine": r"\[(Power…|Boot once…|Move to new hardware…)\]"
