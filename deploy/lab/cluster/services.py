@@ -23,6 +23,7 @@ from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.runtime import true_time
 
 UNITS = ("corosync", "pve-cluster", "pve-ha-crm", "pve-ha-lrm", "pvedaemon", "pveproxy")
+LOADED_KEY = "/run/key-of-corosync"
 NEVER_MET_COROSYNC = "/run/pmxcfs-without-corosync"
 """It exists after a boot without corosync's key. Such a node reports itself as standalone."""
 LOCAL_PID = "/run/pve-cluster.pid"
@@ -121,6 +122,7 @@ def start_corosync(machine: Machine) -> bool:
         return _fail_corosync(machine)
     if not all(resolve(machine, name) for name in re.findall(r"ring\d_addr: (\S+)", conf.read_text())):
         return _fail_corosync(machine)
+    shutil.copyfile(key, machine.path(LOADED_KEY))
     with machine.edit() as own:
         own.corosync = True
         own.failed_units = [unit for unit in own.failed_units if unit != "corosync"]
@@ -137,6 +139,8 @@ def meet_nodes(machine: Machine) -> bool:
     own = machine.read()
     cluster = cluster_of(machine)
     conf, key = (machine.path(f"/etc/corosync/{name}") for name in ("corosync.conf", "authkey"))
+    if not key.exists() and machine.path(LOADED_KEY).exists():  # corosync has it in memory.
+        key = machine.path(LOADED_KEY)
     if not own.corosync or key.read_bytes() != (cluster.directory / "authkey").read_bytes():
         return True
     with cluster.edit() as state:

@@ -32,6 +32,8 @@ from provd.system.polling import Pauses
 ONLINE_SECONDS = 120.0
 ALONE_SECONDS = 45
 """How long a node that can have quorum alone runs corosync without meeting another node."""
+MEETING_SECONDS = 240.0
+"""The time limit of that attempt, which first waits for the boot."""
 UNDO_SECONDS = 40.0
 POLL_SECONDS = 2.0
 REBOOTS_WITHIN = timedelta(minutes=2)
@@ -74,7 +76,7 @@ def may_have_quorum_alone(context: Context, record: WayBack) -> bool:
 
 async def _meet_nodes(context: Context) -> None:
     """Start only the node's corosync, and wait until that meets another node. Raises `ClusterFailed`."""
-    done = await context.ask(shell(_MEET_NODES, str(ALONE_SECONDS)), seconds=ONLINE_SECONDS)
+    done = await context.ask(shell(_MEET_NODES, str(ALONE_SECONDS)), seconds=MEETING_SECONDS)
     if done.exit_status == _HAS_MET_NONE:
         await update(context, obstacle="its corosync has not met the others")
         raise ClusterFailed(

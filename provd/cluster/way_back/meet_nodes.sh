@@ -20,6 +20,8 @@ wait_for_nodes() {
     done
 }
 
+# An earlier run could let pve-guests go on during this one.
+exec 9>"${PROVD_ROOT:-}/run/provd-meet-nodes.lock" && flock 9 || exit
 has_met && exit
 # It is enabled already, perhaps by hand. Without corosync, its HA services would reset it.
 if [ -e "$key" ]; then
@@ -27,9 +29,10 @@ if [ -e "$key" ]; then
     exit
 fi
 
-# sshd answers before the boot has reached pve-guests.
+# sshd answers before the boot has reached pve-guests. Without quorum, pveproxy delays that by 80 seconds.
+boot_seconds=120
 while [ "$(systemctl is-active pve-guests)" = inactive ] && systemctl list-jobs --no-legend | grep -qF pve-guests; do
-    [ "$((seconds -= 1))" -gt 20 ] || { echo "Its boot has not reached pve-guests yet." >&2 && exit 1; }
+    [ "$((boot_seconds -= 1))" -gt 0 ] || { echo "Its boot has not reached pve-guests yet." >&2 && exit 1; }
     sleep 1
 done
 if [ "$(systemctl is-active pve-guests)" = activating ]; then
@@ -37,8 +40,11 @@ if [ "$(systemctl is-active pve-guests)" = activating ]; then
     # Before it goes on, pmxcfs has to take over the files of the other nodes, or to notice the lost quorum.
     trap 'sleep 5; systemctl kill --signal=CONT pve-guests' EXIT
 fi
-cp -p "$key.disarmed-by-provd" "$key" && systemctl start corosync >/dev/null 2>&1 && wait_for_nodes && exit
+# corosync needs the key only to start. With that file, a reboot would start the guests.
+cp -p "$key.disarmed-by-provd" "$key" && systemctl start corosync >/dev/null 2>&1
+status=$?
 rm -f "$key"
 sync "${key%/*}"
+[ "$status" -eq 0 ] && wait_for_nodes && cp -p "$key.disarmed-by-provd" "$key" && exit
 systemctl stop corosync >/dev/null 2>&1 || { trap - EXIT && exit 1; }
 exit 3

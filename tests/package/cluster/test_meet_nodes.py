@@ -17,7 +17,7 @@ async def meet(directory, *, nodes, guests="activating", key=f"{KEY}.disarmed-by
     """Return the exit status, what systemctl was told to change, and whether the node has its key."""
     node = FakeRoot(directory)
     node.put(key, "secret")
-    node.program("sleep")
+    node.program("sleep", f'[ "$1" != 1 ] || [ ! -e {KEY} ] || touch had-key-while-waiting')
     answers = f"case $1 in is-active) echo {guests};; list-jobs) echo 9 pve-guests.service start;; esac"
     node.program("systemctl", f'{answers}; [ "$*" != "{fails}" ]')
     node.program("corosync-quorumtool", f'grep -q "start corosync" run/calls && echo "Nodes:   {nodes}"')
@@ -38,6 +38,7 @@ async def test_guests_wait_until_it_has_met_a_node(tmp_path):
 async def test_guests_wait_until_a_lonely_node_is_disabled_again(tmp_path, fails):
     calls = [PAUSE, "start corosync", "stop corosync", GO_ON]
     assert await meet(tmp_path, nodes=1, fails=fails) == (3, calls, False)
+    assert not (tmp_path / "had-key-while-waiting").exists()
 
 
 async def test_guests_stay_paused_while_corosync_cannot_be_stopped(tmp_path):
