@@ -81,9 +81,13 @@ def erased_guests(context: OperationContext) -> list[int]:
     return [guest.vmid for guest in plan.guests or () if guest.erased] if plan is not None else []
 
 
-async def _workload(context: Context, guests: Sequence[Guest]) -> Workload:
-    """Read the node's replication jobs, and the place of each guest that it has or provd has moved away."""
-    moved = context.store.read(lambda db: unfinished_steps.guests(db, context.host_id))
+async def _workload(context: Context, guests: Sequence[Guest], earlier: Workload | None = None) -> Workload:
+    """Read the node's replication jobs, and the place of each guest that it has or provd has moved away.
+
+    The guests of the `earlier` reading count too, because the owner can have dismissed their return.
+    """
+    moved = {int(place.split()[0]) for place in earlier.guests} if earlier is not None else set()
+    moved.update(context.store.read(lambda db: unfinished_steps.guests(db, context.host_id)))
     jobs = await context.services.admin.replication_jobs(context.password, avoid=context.avoided_node)
     own = [guest for guest in guests if guest.node == context.node or guest.vmid in moved]
     return Workload(
@@ -107,7 +111,8 @@ async def what_changed(context: Context, record: WayBack, system: System) -> str
             return "the corosync key has changed"
     if record.workload is None:
         return "its guests and replication jobs were unknown before its reboot"
-    present = await _workload(context, await admin.guests(context.password, avoid=context.avoided_node))
+    guests = await admin.guests(context.password, avoid=context.avoided_node)
+    present = await _workload(context, guests, record.workload)
     if names := _changed(record.workload.guests, present.guests):
         return f"these guests have moved, come or gone: {names}"
     if names := _changed(record.workload.jobs, present.jobs):

@@ -3,7 +3,7 @@
 from provd.baremetal.protection import Protection
 from provd.cluster.drain import steps as guests
 from provd.cluster.leave import steps as leave
-from provd.domain.activity import Event, NewActivity
+from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.hosts import Host
 from provd.domain.operations import Departure, Operation, OperationOptions
 from provd.operations.context import Services
@@ -12,7 +12,7 @@ from provd.provisioning.remove.steps import LEAVE_INVENTORY
 from provd.provisioning.wipe.disks import DiskWipe, check_idle_and_unprotected
 from provd.provisioning.wipe.operation import WIPE
 from provd.provisioning.wipe.options import WipeOptions
-from provd.store import hosts
+from provd.store import hosts, unfinished_steps
 from provd.store.cluster import departures, safeguards
 from provd.store.host_changes import Change
 
@@ -36,6 +36,18 @@ def _start_removal(
 
 def _forget(services: Services, change: Change, host: Host, operation: Operation) -> None:
     """Delete the host from provd's database, and log that, after its removal has succeeded."""
+    if departures.of(change.db, operation.id) is None:  # It had left already, so no step has named them.
+        for job in unfinished_steps.jobs(change.db, host.id):
+            advice = f"a replication job may still name {host.hostname}: run `pvesr delete {job} --force`"
+            change.note(
+                NewActivity(
+                    event=Event.CLUSTER_REPLICATION,
+                    message=advice,
+                    level=Level.WARNING,
+                    host_id=host.id,
+                    operation_id=operation.id,
+                )
+            )
     message = f"{host.hostname} ({host.mac}) was removed"
     change.note(NewActivity(event=Event.HOST_REMOVED, message=message, host_id=host.id))
     hosts.remove(change.db, host.id)

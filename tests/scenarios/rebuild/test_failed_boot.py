@@ -89,6 +89,7 @@ async def test_a_drawn_life_survives_a_power_cut(tmp_path, seed):
 KNOWN_LIVES = {
     "hold after the answer file": Plan(stage=ANSWERED, size=1, after=("mark_ready", "repair")),
     "hold after a removal": Plan(stage="iso", size=1, before=("remove",)),
+    "removal after the answer file": Plan(stage=ANSWERED, size=3, before=("decommission",)),
     "repair before the reset": Plan(stage="iso", size=3, before=("repair",)),
     "repair before the reset of a rehearsal": Plan(
         kind="rehearsal", stage="iso", size=2, ha=True, before=("repair",)

@@ -160,6 +160,15 @@ async def test_repairs_that_never_reach_the_node_do_not_end_its_automatic_return
         await node.assert_unchanged()
 
 
+async def test_a_dismissed_return_of_guests_is_no_change_of_the_cluster(tmp_path):
+    async with node_of(tmp_path, 3) as node:
+        await node.cancel(rebuild := await hanging(node))
+        await node.world.call("DELETE", f"{HOST}/leftovers/return_guests", expect=204)
+        await node.press_reset()
+        await until_repaired_after(node, rebuild)
+        assert (all(node.world.node_states().values()), running(node.world)) == (True, {100, 101, 102})
+
+
 async def test_the_repair_after_a_rehearsal_waits_for_quorum(tmp_path):
     async with node_of(tmp_path, 2, ha=True) as node:
         await node.cancel(rehearsal := await hanging_rehearsal(node))

@@ -9,7 +9,10 @@ _LISTED = """
     SELECT step || ' ' || message || ' ' || failure FROM leftovers
     UNION ALL SELECT 'guest task ' || vmid FROM guest_tasks
     UNION ALL SELECT 'return of ' || vmid || ' ' || json_extract(record, '$.owed') FROM rescued_guests
+    UNION ALL SELECT message FROM activity JOIN operations ON operations.id = operation_id
+               WHERE kind = 'decommission' AND message LIKE '%pvesr delete%'
 """
+"""A job to a node that the owner has removed for good cannot come back, so its deletion is named."""
 _DRIVE = re.compile(r"rootfs|(scsi|virtio|sata|ide)\d+")
 _DISMISSED = "SELECT count(*) FROM activity WHERE message LIKE '% dismissed an unfinished step%'"
 

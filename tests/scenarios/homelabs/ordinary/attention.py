@@ -19,7 +19,8 @@ async def until_provd_has_reacted(world, seconds):
     registry = world.daemon.parts.app_state.background_jobs
     since = now()
     online = {(name,) for name, is_online in world.node_states().items() if is_online}
-    await SIMULATOR.get().skip(seconds)
+    with trio.move_on_after(2 * seconds + 60):  # While the quorum guard runs, no step is possible.
+        await SIMULATOR.get().skip(seconds)
     await _until_empty(lambda: online.symmetric_difference(world.rows(_ONLINE)))
     await _until_empty(partial(_waiting_readers, registry, since))
     await _until_empty(partial(_due_jobs, registry, now()))
