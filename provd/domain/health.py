@@ -91,6 +91,8 @@ class Reading:
     """When provd first missed it."""
     silent_since: datetime | None = None
     """When it stopped answering. Unlike `away_since`, an answer from outside the cluster ends that too."""
+    offline_since: datetime | None = None
+    """Since when each reading has found it offline. While provd was stopped, it may have run."""
     expected: bool = False
     """An operation or a maintenance has explained that it is away."""
     is_locked_out: bool = False

@@ -101,6 +101,7 @@ class ClusterConnection:
         self._store = store
         self._logins = logins
         self.ssh_logins = KeptLogins()
+        self.future_dates = FutureDates(store)
         self.own_guest = OwnGuest()
         """The guest in which provd runs, as of the last survey."""
         self.known = KnownNodes(access, store)
@@ -266,10 +267,6 @@ class ClusterConnection:
     @property
     def paused_replication(self) -> Mapping[int, PausedReplication]:
         return self._store.read_cached(paused_replication.by_guest)
-
-    @property
-    def future_dates(self) -> FutureDates:
-        return FutureDates(self._store)
 
     async def _remember_guests(self, listed: Sequence[Guest]) -> None:
         guests = self._store.read(lambda db: known_guests.after(db, listed))

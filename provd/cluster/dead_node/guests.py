@@ -342,7 +342,7 @@ class RecoveryReader(GuestQuery):
             held = {key: datasets[name] for key, name in names.items() if name in datasets}
             if guest.has_system_in(held):
                 at = min(held.values())
-                time_range = await self.view.future_dates.range_of(guest.vmid, at)
+                time_range = await self.range_of_copy(guest, at)
                 replicas.append(Replica(node, at, frozenset(held), time_range))
         best = max(replicas, key=lambda replica: (len(replica.holds), replica.at), default=None)
         return evolve(condition, replica=best, unsearched=sorted(unsearched))

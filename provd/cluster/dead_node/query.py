@@ -1,6 +1,7 @@
 """The state that all queries about the guests of one dead node share."""
 
 from collections.abc import Callable, Collection, Mapping, Sequence
+from datetime import datetime
 from functools import cache, cached_property, partial
 
 from attrs import Factory, evolve, frozen
@@ -11,6 +12,7 @@ from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import Location, locate
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Place
+from provd.domain.guests.copy_time import TimeRange
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.proxmox.read import backups
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
@@ -77,12 +79,19 @@ class GuestQuery:
         listed = await self.probe.ask(nodes, backups.read_backups, storage, vmids, self.dead.zone)
         if isinstance(listed, NoAnswer):
             return listed
-        range_of = partial(self.view.future_dates.range_of, guest.vmid)
         return [
-            evolve(backup, time_range=await range_of(backup.at, backup.time_range))
+            evolve(backup, time_range=await self.range_of_copy(guest, backup.at, backup.time_range))
             for backup in listed
             if backup.vmid == guest.vmid and backup.kind == guest.kind
         ]
+
+    async def range_of_copy(
+        self, guest: StoredGuest, at: datetime, known: TimeRange | None = None
+    ) -> TimeRange | None:
+        """Return the possible times of a backup or replica that is dated `at`, or None if that is certain."""
+        dates = self.view.future_dates
+        stopped_at = None if guest.node in self.view.online else dates.offline_since(guest.node)
+        return await dates.range_of(guest.vmid, at, known, stopped_at)
 
     def has_listed_none(self, storage: str, node: str, guest: StoredGuest) -> bool:
         """Whether the node has already listed this storage, and found no backup with the guest's ID."""

@@ -404,6 +404,7 @@ def _seen(name: str, old: Reading, found: Poll, at: datetime) -> Reading:
         contact=contact,
         refusal=found.refusal(name) if contact is Contact.UNKNOWN else "",
         away_since=None if contact is Contact.ONLINE else old.away_since or at,
+        offline_since=old.offline_since or at if contact is Contact.OFFLINE else None,
         silent_since=None if contact in (Contact.ONLINE, Contact.CUT_OFF) else old.silent_since or at,
         quorate=best is None or best.status.quorate,
         ha_maintenance=old.ha_maintenance if closed is None else name in closed,

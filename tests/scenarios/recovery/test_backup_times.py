@@ -9,6 +9,7 @@ import pytest
 import trio
 from attrs import evolve, frozen
 
+from deploy.lab.cluster.commands.backups import add as add_backup
 from deploy.lab.cluster.guests import ha
 from deploy.lab.cluster.storage import contents
 from deploy.lab.runtime import SIMULATOR, true_time
@@ -243,6 +244,32 @@ async def test_a_doubt_outlasts_its_date_a_restart_a_replacement_and_another_fai
         status, said = await night.run(RESCUE)
         assert (status, night.running_age) == (1, None)
         assert "cannot tell whether its backup or its replica is newer" in said
+
+
+async def test_a_date_after_the_failure_is_a_doubt_although_nobody_saw_it_coming(tmp_path):
+    async with dead_node(tmp_path, evolve(APP, backups=(Backup("pbs", HOUR),))) as night:
+        world = night.owner.world
+        await world.call("POST", "/api/cluster")
+        await SIMULATOR.get().skip(1200)
+        with world.cluster.edit() as state:
+            backups = contents.storage_of(state, "pbs").backups
+            backups.update(dict.fromkeys(backups, true_time() - 300))
+        status, _ = await night.run(RESCUE)
+        assert (status, night.running_age) == (1, None)
+
+
+async def test_a_node_that_ran_while_provd_was_stopped_has_made_true_backups(tmp_path):
+    async with dead_node(tmp_path) as night:
+        world = night.owner.world
+        await world.call("POST", "/api/cluster")
+        await world.stop()
+        await SIMULATOR.get().skip(1200)
+        with world.cluster.edit() as state:
+            add_backup(contents.storage_of(state, "nas"), state.guests[0], true_time(), is_compressed=True)
+        await world.start()
+        status, said = await night.run(RESCUE)
+        assert status == 0
+        assert "from a backup, 1 min old" in said
 
 
 async def test_a_doubt_follows_a_guest_that_ha_has_moved(tmp_path):
