@@ -5,11 +5,13 @@ from collections.abc import Iterator
 from provd.cluster.ceph.steps import END_NOOUT, START_CEPH
 from provd.cluster.drain.steps import END_MAINTENANCE
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
+from provd.domain.health import Contact, Reading
 from provd.domain.hosts import Host
 from provd.store import unfinished_steps
 from provd.store.cluster import departures, nodes, way_back
 from provd.store.database import Db
 from provd.store.guests import final_backup
+from provd.store.monitoring import node_readings
 
 
 def commands_by_hand(db: Db, host: Host, *, stays: bool = True) -> Iterator[str]:
@@ -21,27 +23,33 @@ def commands_by_hand(db: Db, host: Host, *, stays: bool = True) -> Iterator[str]
     node = next(
         (known.name for known in nodes.everyone(db) if known.name.lower() == host.hostname), host.hostname
     )
-    stays = stays and (
-        host.hostname not in departures.gone(db) or unfinished_steps.RELEASE_GUESTS in unfinished
-    )
+    has_left = node_readings.everyone(db).get(host.hostname, Reading()).contact is Contact.UNLISTED
+    stays = stays and not has_left
     if stays:
         yield from _for_old_system(db, host, node)
     if unfinished_steps.ARM_HA in unfinished:
         yield "To arm HA, run `ha-manager crm-command arm-ha` on a node with quorum"
+    if END_NOOUT.name in unfinished:
+        yield f"To clear Ceph's flag, run `ceph osd unset-group noout {node}`"
     if not stays:
+        yield from for_suspended_jobs(db, host)
         return
     if START_CEPH.name in unfinished:
         yield (
             f"If {node} had a Ceph monitor, manager or metadata server, create it there again with "
             "`pveceph mon create`, `pveceph mgr create` or `pveceph mds create`"
         )
-    if END_NOOUT.name in unfinished:
-        yield f"To clear Ceph's flag, run `ceph osd unset-group noout {node}`"
     if END_MAINTENANCE.name in unfinished:
         yield f"If HA has {node} in maintenance, run `ha-manager crm-command node-maintenance disable {node}`"
     if enable := " && ".join(f"pvesr enable {job}" for job in unfinished_steps.jobs(db, host.id)):
         yield f"To resume the replication to {node}, run `{enable}`"
     yield from _for_guests(db, host, node)
+
+
+def for_suspended_jobs(db: Db, host: Host) -> Iterator[str]:
+    """Yield the advice for each job that provd has suspended, and whose target has left the cluster."""
+    for job in unfinished_steps.jobs(db, host.id):
+        yield f"If the job {job} still has the target {host.hostname}, run `pvesr delete {job} --force`"
 
 
 def _for_old_system(db: Db, host: Host, node: str) -> Iterator[str]:
@@ -51,9 +59,9 @@ def _for_old_system(db: Db, host: Host, node: str) -> Iterator[str]:
         if record.obstacle:
             yield f"provd has not brought the old system of {node} back, because {record.obstacle}"
         departure = departures.of(db, record.operation_id)
-        if not record.is_only_node and departure is not None and departure.votes > 1:
+        if not record.is_only_node and (departure is None or departure.votes > 1):
             yield (
-                f"{node} has several votes. Enable it only while its corosync link works, or it can have "
+                f"If {node} has several votes, enable it only while its corosync link works, or it can have "
                 "quorum apart from the other nodes, and guests can run twice"
             )
         command = RELEASE_GUESTS if record.is_only_node else enable_command(has_qdevice=record.has_qdevice)

@@ -90,7 +90,10 @@ class GuestQuery:
     ) -> TimeRange | None:
         """Return the possible times of a backup or replica that is dated `at`, or None if that is certain."""
         dates = self.view.future_dates
-        stopped_at = None if guest.node in self.view.online else dates.offline_since(guest.node)
+        service = self.view.service(guest.vmid)
+        # HA can move a configuration without its disks. That guest has not run since its node has failed.
+        home = self.node if service is not None and service.state == "error" else guest.node
+        stopped_at = None if home in self.view.online else dates.offline_since(home)
         return await dates.range_of(guest.vmid, at, known, stopped_at)
 
     def has_listed_none(self, storage: str, node: str, guest: StoredGuest) -> bool:

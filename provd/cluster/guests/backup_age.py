@@ -79,9 +79,10 @@ def _require_no_newer_replica(
             f"`provd host guests {context.host.hostname}` offers that replica"
         )
     seen = planned.replica
+    earliest = backup.time_range.earliest if backup.time_range and guest.replica is None else backup.at
     if (
         seen is not None
-        and seen.timestamp > (backup.time_range.earliest if backup.time_range else backup.at).timestamp()
+        and seen.timestamp > earliest.timestamp()
         and set(seen.volume_keys).intersection(split_volumes(guest).restored)
     ):
         raise ClusterFailed(

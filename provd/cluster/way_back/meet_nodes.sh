@@ -21,7 +21,7 @@ wait_for_nodes() {
 }
 
 # An earlier run could let pve-guests go on during this one.
-exec 9>"${PROVD_ROOT:-}/run/provd-meet-nodes.lock" && flock 9 || exit
+exec 9>"${PROVD_ROOT:-}/run/provd-meet-nodes.lock" && flock -w 60 9 || exit
 has_met && exit
 # It is enabled already, perhaps by hand. Without corosync, its HA services would reset it.
 if [ -e "$key" ]; then

@@ -3,6 +3,7 @@
 from provd.baremetal.protection import Protection
 from provd.cluster.drain import steps as guests
 from provd.cluster.leave import steps as leave
+from provd.cluster.undo_advice import for_suspended_jobs
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.hosts import Host
 from provd.domain.operations import Departure, Operation, OperationOptions
@@ -12,7 +13,7 @@ from provd.provisioning.remove.steps import LEAVE_INVENTORY
 from provd.provisioning.wipe.disks import DiskWipe, check_idle_and_unprotected
 from provd.provisioning.wipe.operation import WIPE
 from provd.provisioning.wipe.options import WipeOptions
-from provd.store import hosts, unfinished_steps
+from provd.store import hosts
 from provd.store.cluster import departures, safeguards
 from provd.store.host_changes import Change
 
@@ -37,8 +38,7 @@ def _start_removal(
 def _forget(services: Services, change: Change, host: Host, operation: Operation) -> None:
     """Delete the host from provd's database, and log that, after its removal has succeeded."""
     if departures.of(change.db, operation.id) is None:  # It had left already, so no step has named them.
-        for job in unfinished_steps.jobs(change.db, host.id):
-            advice = f"a replication job may still name {host.hostname}: run `pvesr delete {job} --force`"
+        for advice in for_suspended_jobs(change.db, host):
             change.note(
                 NewActivity(
                     event=Event.CLUSTER_REPLICATION,

@@ -37,7 +37,9 @@ class FutureDates:
         range. That also counts if it has a start, which no passing time changes.
         """
         row = (vmid, timestamp(at))
-        is_future = at > (stopped_at or now()) + TOLERANCE and (known is None or known.earliest == ANY_TIME)
+        is_future = at > min(stopped_at or now(), now()) + TOLERANCE and (
+            known is None or known.earliest == ANY_TIME
+        )
         is_stored = self._store is not None and row in self._store.read_cached(_everything)
         if is_future and not is_stored and self._store is not None:
             with suppress(StoreError):  # A full disk must not prevent a plan.

@@ -246,16 +246,24 @@ async def test_a_doubt_outlasts_its_date_a_restart_a_replacement_and_another_fai
         assert "cannot tell whether its backup or its replica is newer" in said
 
 
-async def test_a_date_after_the_failure_is_a_doubt_although_nobody_saw_it_coming(tmp_path):
-    async with dead_node(tmp_path, evolve(APP, backups=(Backup("pbs", HOUR),))) as night:
+UNDER_HA = evolve(APP, ha="anywhere", replica="", backups=(Backup("pbs", 5 * HOUR), Backup("nas", HOUR)))
+
+
+@pytest.mark.parametrize(
+    "guest", [evolve(APP, backups=(Backup("pbs", HOUR),)), UNDER_HA], ids=["plain", "HA"]
+)
+async def test_a_date_after_the_failure_is_a_doubt_although_nobody_saw_it_coming(tmp_path, guest):
+    async with dead_node(tmp_path, guest) as night:
         world = night.owner.world
         await world.call("POST", "/api/cluster")
         await SIMULATOR.get().skip(1200)
         with world.cluster.edit() as state:
             backups = contents.storage_of(state, "pbs").backups
             backups.update(dict.fromkeys(backups, true_time() - 300))
-        status, _ = await night.run(RESCUE)
+            ha.recover(state, "pve3")
+        status, said = await night.run(RESCUE)
         assert (status, night.running_age) == (1, None)
+        assert "provd cannot tell" in said
 
 
 async def test_a_node_that_ran_while_provd_was_stopped_has_made_true_backups(tmp_path):
@@ -273,8 +281,7 @@ async def test_a_node_that_ran_while_provd_was_stopped_has_made_true_backups(tmp
 
 
 async def test_a_doubt_follows_a_guest_that_ha_has_moved(tmp_path):
-    backups = (Backup("pbs", 5 * HOUR), Backup("nas", HOUR))
-    async with dead_node(tmp_path, evolve(APP, ha="anywhere", replica="", backups=backups)) as night:
+    async with dead_node(tmp_path, UNDER_HA) as night:
         await refuse_until_the_date_has_passed(night)
         with night.owner.world.cluster.edit() as state:
             ha.recover(state, "pve3")
