@@ -57,11 +57,10 @@ def of_guests_without_ha(db: Db, reports: Mapping[str, NodeReport]) -> Iterator[
 
 
 def _taken_from_ha(db: Db) -> Iterator[_Taken]:
-    everyone = {host.hostname: host for host in hosts.everyone(db)}
     listed_on = {vmid: name for name, vmid in sorted(unfinished_steps.guests_with_paused_replication(db))}
     for vmid, paused in paused_replication.by_guest(db).items():
         if paused.ignored_service and paused.former_ha_state == "started":
-            yield _Taken(vmid=vmid, host=everyone.get(listed_on.get(vmid, "")))
+            yield _Taken(vmid=vmid, host=hosts.named(db, listed_on[vmid]) if vmid in listed_on else None)
     for host in hosts.some(db, unfinished_steps.hosts(db)):
         if not maintenance.is_on(db, host.id):
             yield from _taken_for_reboot(db, host)

@@ -79,10 +79,12 @@ def undecided(facts: RescueFacts, affected: AffectedGuest, best: RankedSource) -
             certain = f"Its {what} is {how_old(copy.at, facts.at)}."
             sentences.append(time_warning(what, copy, facts.at) or certain)
     backups = filter(None, (guest.backup.volume if guest.backup else "", guest.may_be_newer))
-    options = [f"--backup {shlex.quote(f'{guest.vmid}={volume}')}" for volume in backups]
-    options += [f"--from-replica {guest.vmid}"] if guest.replica is not None else []
-    commands = " or ".join(f"`provd host rescue {facts.node.lower()} {option}`" for option in options)
-    advice = f"Choose its source in the dialog, or run {commands}."
+    name = facts.node.lower()
+    pairs = (shlex.quote(f"{guest.vmid}={volume}") for volume in backups)
+    commands = [f"`provd host rescue {name} --backup {pair}`" for pair in pairs]
+    if guest.replica is not None:
+        commands.append(f"`provd host rescue {name} --from-replica {guest.vmid}`")
+    advice = f"Choose its source in the dialog, or run {' or '.join(commands)}."
     row = _row(affected, Verdict.CANNOT_COME, " ".join(sentences), advice)
     return evolve(row, is_undecided=True)
 

@@ -11,7 +11,6 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from provd.domain.errors import ConfigError
-from provd.domain.operations import BY_PROVD
 
 NAME = "provd.sock"
 SERVICE = Path("/run/provd") / NAME
@@ -53,8 +52,6 @@ def connected_user(sock: socket.socket) -> str:
     """Return the name of the user whose process has connected to a Unix socket."""
     _, uid, _ = struct.unpack("3i", sock.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
     try:
-        name = pwd.getpwuid(uid).pw_name
+        return pwd.getpwuid(uid).pw_name
     except KeyError:
         return f"user {uid}"
-    # In the container, the owner's commands run as provd's user. The bare name means the daemon itself.
-    return f"user {name}" if name == BY_PROVD else name

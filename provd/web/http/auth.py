@@ -11,10 +11,11 @@ import re
 from collections.abc import Callable
 from datetime import datetime, timedelta
 
-from attrs import frozen
+from attrs import field, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import ConfigError, Invalid, StoreError
+from provd.domain.operations import BY_PROVD
 from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
 from provd.store.admin import accounts
@@ -43,11 +44,16 @@ _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9 ._@-]{0,63}")
 _FOREIGN_TOKEN = re.compile(r"[!-~]{32,200}")
 
 
+def _unlike_the_daemon(name: str) -> str:
+    """Return a user's name, unless that means provd itself. In the container, commands run as that user."""
+    return f"user {name}" if name == BY_PROVD else name
+
+
 @frozen(kw_only=True)
 class Actor:
     """The user or token that has sent a request, with its role."""
 
-    name: str
+    name: str = field(converter=_unlike_the_daemon)
     """The name under which the activity log records it."""
     role: Role = Role.ADMIN
     session: BrowserSession | None = None

@@ -297,3 +297,19 @@ async def test_a_node_that_has_left_gets_no_commands_for_its_old_system(tmp_path
         advice = " ".join((await node.world.call("GET", "/api/cluster/connection/unfinished"))["changes"])
         assert not re.search("pvesr enable|startall", advice)
         assert "`pvesr delete 102-0 --force`" in advice
+
+
+def as_the_user_of_the_container(patch):
+    patch.setattr("provd.web.http.server.connected_user", lambda _: "provd")
+
+
+async def test_a_repair_by_the_user_provd_is_not_the_daemons(tmp_path, monkeypatch):
+    patch_daemons(monkeypatch, as_the_user_of_the_container)
+    async with node_of(tmp_path, 2, ha=True) as node:
+        await node.cancel(rebuild := await hanging(node))
+        await provd("host", "repair", NAME, config=node.world.lab.configuration)
+        await node.cancel(repair := {"id": rebuild["id"] + 1})
+        assert (await node.world.operation(repair))["started_by"] == "user provd"
+        await node.press_reset()
+        await until_repaired_after(node, repair)
+        await node.assert_unchanged()
