@@ -3,6 +3,7 @@
 The machine's file has its running services, the cluster's file its online nodes. Both are changed here.
 """
 
+import hashlib
 import json
 import math
 import os
@@ -24,6 +25,7 @@ from deploy.lab.runtime import true_time
 
 UNITS = ("corosync", "pve-cluster", "pve-ha-crm", "pve-ha-lrm", "pvedaemon", "pveproxy")
 LOADED_KEY = "/run/key-of-corosync"
+"""It has a digest of the key that corosync keeps in memory, and so still has without its file."""
 NEVER_MET_COROSYNC = "/run/pmxcfs-without-corosync"
 """It exists after a boot without corosync's key. Such a node reports itself as standalone."""
 LOCAL_PID = "/run/pve-cluster.pid"
@@ -122,12 +124,16 @@ def start_corosync(machine: Machine) -> bool:
         return _fail_corosync(machine)
     if not all(resolve(machine, name) for name in re.findall(r"ring\d_addr: (\S+)", conf.read_text())):
         return _fail_corosync(machine)
-    shutil.copyfile(key, machine.path(LOADED_KEY))
+    machine.path(LOADED_KEY).write_text(_digest(key))
     with machine.edit() as own:
         own.corosync = True
         own.failed_units = [unit for unit in own.failed_units if unit != "corosync"]
     machine.path(NEVER_MET_COROSYNC).unlink(missing_ok=True)
     return meet_nodes(machine)
+
+
+def _digest(key: Path) -> str:
+    return hashlib.sha256(key.read_bytes()).hexdigest()
 
 
 def meet_nodes(machine: Machine) -> bool:
@@ -139,9 +145,10 @@ def meet_nodes(machine: Machine) -> bool:
     own = machine.read()
     cluster = cluster_of(machine)
     conf, key = (machine.path(f"/etc/corosync/{name}") for name in ("corosync.conf", "authkey"))
-    if not key.exists() and machine.path(LOADED_KEY).exists():  # corosync has it in memory.
-        key = machine.path(LOADED_KEY)
-    if not own.corosync or key.read_bytes() != (cluster.directory / "authkey").read_bytes():
+    if not own.corosync:
+        return True
+    loaded = _digest(key) if key.exists() else machine.path(LOADED_KEY).read_text()
+    if loaded != _digest(cluster.directory / "authkey"):
         return True
     with cluster.edit() as state:
         node = state.nodes.get(own.hostname)

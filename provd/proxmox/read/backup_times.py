@@ -47,7 +47,8 @@ def time_of_file(
 
     `listed` is the time that its storage lists, and `zone` the time zone of its guest's node.
     """
-    named = _times_in_name(volume, zone or UTC)
+    # A name that Proxmox VE has not taken the time from is the owner's, and proves nothing.
+    named = [time for time in _times_in_name(volume, zone or UTC) if abs(time - listed) <= WIDEST_ZONES]
     if times is None and named and zone:
         earliest, *_, latest = sorted((listed, *named))
         return named[0], TimeRange(earliest, latest) if earliest < latest else range_of(listed, now)

@@ -18,7 +18,7 @@ from support.fake_root import FakeRoot
 
 HOUR = 3600
 BEGUN = int(time.time()) - HOUR
-NAME = "vzdump-qemu-100-2026_10_25-02_30_00"
+NAME = time.strftime("vzdump-qemu-100-%Y_%m_%d-%H_%M_%S", time.gmtime(BEGUN))
 STORAGE = 'package PVE::Storage; sub config {} sub path { "$ENV{PROVD_ROOT}/dump/" . $_[1] =~ s{.*/}{}r } 1;'
 
 
@@ -80,14 +80,15 @@ async def test_a_container_has_the_time_of_its_configuration(nas, options, endin
     assert (found.at, found.time_range) == (moment(BEGUN), None)
 
 
-@pytest.mark.parametrize("named", ["2026-10-25T00:30Z", "2026-10-25T01:30Z"], ids=["summer", "winter"])
+@pytest.mark.parametrize("named", ["2025-10-26T00:30Z", "2025-10-26T01:30Z"], ids=["summer", "winter"])
 @pytest.mark.parametrize("server_ahead", [0, -HOUR // 3, 5 * HOUR, -1000 * 24 * HOUR])
 async def test_the_name_of_a_container_has_to_confirm_its_header(nas, named, server_ahead):
     written = int(datetime.fromisoformat(named).timestamp()) + server_ahead
-    nas.add(f"{NAME.replace('qemu', 'lxc')}.tar", nas.container(written), written + 60)
+    listed = written - server_ahead + 2 * HOUR
+    nas.add("vzdump-lxc-100-2025_10_26-02_30_00.tar", nas.container(written), written + 60, listed)
     [found] = await nas.backups(ZoneInfo("Europe/Berlin"))
     if server_ahead:
-        assert found.at.astimezone(ZoneInfo("Europe/Berlin")).strftime("%F %R") == "2026-10-25 02:30"
+        assert found.at.astimezone(ZoneInfo("Europe/Berlin")).strftime("%F %R") == "2025-10-26 02:30"
         assert found.time_range == TimeRange(*sorted((found.at, moment(written))))
     else:
         assert (found.at, found.time_range) == (datetime.fromisoformat(named), None)
