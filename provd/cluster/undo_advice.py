@@ -23,8 +23,7 @@ def commands_by_hand(db: Db, host: Host, *, stays: bool = True) -> Iterator[str]
     node = next(
         (known.name for known in nodes.everyone(db) if known.name.lower() == host.hostname), host.hostname
     )
-    has_left = node_readings.everyone(db).get(host.hostname, Reading()).contact is Contact.UNLISTED
-    stays = stays and not has_left
+    stays = stays and not _has_left(db, host)
     if stays:
         yield from _for_old_system(db, host, node)
     if unfinished_steps.ARM_HA in unfinished:
@@ -44,6 +43,15 @@ def commands_by_hand(db: Db, host: Host, *, stays: bool = True) -> Iterator[str]
     if enable := " && ".join(f"pvesr enable {job}" for job in unfinished_steps.jobs(db, host.id)):
         yield f"To resume the replication to {node}, run `{enable}`"
     yield from _for_guests(db, host, node)
+
+
+def _has_left(db: Db, host: Host) -> bool:
+    """Whether the cluster no longer lists the node. Without a reading, provd's record counts."""
+    contact = node_readings.everyone(db).get(host.hostname, Reading()).contact
+    if contact not in (Contact.UNKNOWN, Contact.SILENT):
+        return contact is Contact.UNLISTED
+    is_held = unfinished_steps.RELEASE_GUESTS in unfinished_steps.steps(db, host.id)
+    return host.hostname in departures.gone(db) and not is_held
 
 
 def for_suspended_jobs(db: Db, host: Host) -> Iterator[str]:

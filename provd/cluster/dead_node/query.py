@@ -90,9 +90,8 @@ class GuestQuery:
     ) -> TimeRange | None:
         """Return the possible times of a backup or replica that is dated `at`, or None if that is certain."""
         dates = self.view.future_dates
-        service = self.view.service(guest.vmid)
-        # HA can move a configuration without its disks. That guest has not run since its node has failed.
-        home = self.node if service is not None and service.state == "error" else guest.node
+        # Only a guest without its disks needs a copy. HA may have moved it, but it has not run since.
+        home = self.node if guest.node in self.view.online else guest.node
         stopped_at = None if home in self.view.online else dates.offline_since(home)
         return await dates.range_of(guest.vmid, at, known, stopped_at)
 

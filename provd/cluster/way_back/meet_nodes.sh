@@ -21,7 +21,8 @@ wait_for_nodes() {
 }
 
 # An earlier run could let pve-guests go on during this one.
-exec 9>"${PROVD_ROOT:-}/run/provd-meet-nodes.lock" && flock -w 60 9 || exit
+exec 9>"${PROVD_ROOT:-}/run/provd-meet-nodes.lock"
+flock -w 60 9 || { echo "An earlier attempt is still running." >&2 && exit 1; }
 has_met && exit
 # It is enabled already, perhaps by hand. Without corosync, its HA services would reset it.
 if [ -e "$key" ]; then

@@ -19,7 +19,7 @@ from provd.proxmox.ssh.shell import shell
 READ_SECONDS = 15
 
 _SCRIPT = files(__package__).joinpath("backup_times.pl").read_text()
-_NAMED_TIME = re.compile(r"-([0-9]{4}_[0-9_]{5}-[0-9_]{8})\.[a-z0-9.]+$")
+_NAMED_TIME = re.compile(r"/vzdump-[a-z]+-[0-9]+-([0-9]{4}_[0-9_]{5}-[0-9_]{8})\.[a-z0-9.]+$")
 
 
 @frozen
@@ -47,7 +47,7 @@ def time_of_file(
 
     `listed` is the time that its storage lists, and `zone` the time zone of its guest's node.
     """
-    # A name that Proxmox VE has not taken the time from is the owner's, and proves nothing.
+    # The name only counts if Proxmox VE has taken its time from it too.
     named = [time for time in _times_in_name(volume, zone or UTC) if abs(time - listed) <= WIDEST_ZONES]
     if times is None and named and zone:
         earliest, *_, latest = sorted((listed, *named))

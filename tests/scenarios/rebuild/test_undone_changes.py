@@ -15,7 +15,9 @@ from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.boot.firmware import NETWORK
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase
+from provd.cluster.connect.forget import not_undone
 from provd.domain.activity import Event
+from provd.store.monitoring import node_readings
 from scenarios.rebuild.failed_boots import HOST, NAME, STAGES, hanging, node_of
 from scenarios.recovery.following_advice import follow, until
 from scenarios.steps.faults import install
@@ -297,6 +299,9 @@ async def test_a_node_that_has_left_gets_no_commands_for_its_old_system(tmp_path
         advice = " ".join((await node.world.call("GET", "/api/cluster/connection/unfinished"))["changes"])
         assert not re.search("pvesr enable|startall", advice)
         assert "`pvesr delete 102-0 --force`" in advice
+        store = node.world.daemon.parts.store
+        await store.write(lambda db: node_readings.replace_all(db, {}))
+        assert " ".join(store.read(not_undone)) == advice
 
 
 def as_the_user_of_the_container(patch):

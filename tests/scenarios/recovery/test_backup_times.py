@@ -261,6 +261,8 @@ async def test_a_date_after_the_failure_is_a_doubt_although_nobody_saw_it_coming
             backups = contents.storage_of(state, "pbs").backups
             backups.update(dict.fromkeys(backups, true_time() - 300))
             ha.recover(state, "pve3")
+            for service in state.ha_resources:
+                service.state = "disabled"
         status, said = await night.run(RESCUE)
         assert (status, night.running_age) == (1, None)
         assert "provd cannot tell" in said
