@@ -2,12 +2,13 @@
 
 from collections.abc import Iterator
 
+from provd.baremetal.boot_steps import NEW_SYSTEM_STEPS
 from provd.cluster.ceph.steps import END_NOOUT, START_CEPH
 from provd.cluster.drain.steps import END_MAINTENANCE
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
 from provd.domain.health import Contact, Reading
 from provd.domain.hosts import Host
-from provd.store import unfinished_steps
+from provd.store import steps, unfinished_steps
 from provd.store.cluster import departures, nodes, way_back
 from provd.store.database import Db
 from provd.store.guests import final_backup
@@ -46,12 +47,12 @@ def commands_by_hand(db: Db, host: Host, *, stays: bool = True) -> Iterator[str]
 
 
 def _has_left(db: Db, host: Host) -> bool:
-    """Whether the cluster no longer lists the node. Without a reading, provd's record counts."""
-    contact = node_readings.everyone(db).get(host.hostname, Reading()).contact
-    if contact not in (Contact.UNKNOWN, Contact.SILENT):
-        return contact is Contact.UNLISTED
+    """Whether the cluster no longer lists the node. Its last reading can be older than its departure."""
+    if node_readings.everyone(db).get(host.hostname, Reading()).contact is Contact.UNLISTED:
+        return True
     is_held = unfinished_steps.RELEASE_GUESTS in unfinished_steps.steps(db, host.id)
-    return host.hostname in departures.gone(db) and not is_held
+    has_joined = "join" in steps.done_since(db, host.id, *NEW_SYSTEM_STEPS)
+    return host.hostname in departures.gone(db) and not (is_held or has_joined)
 
 
 def for_suspended_jobs(db: Db, host: Host) -> Iterator[str]:

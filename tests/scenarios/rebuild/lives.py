@@ -210,7 +210,8 @@ class Life:
         raise AssertionError("provd starts one operation after the other")
 
     async def _findings(self, nodes):
-        if "decommission" in self.taken and self.owner.has_removed_host:
+        has_left = "decommission" in self.taken or NAME not in self.world.node_states()
+        if has_left and self.owner.has_removed_host:
             nodes = set(nodes) - {NAME}
         findings = [f"unknown offer: {offer}" for offer in sorted(self.owner.unknown_offers)]
         if self.machine.phase is Phase.HANGING:

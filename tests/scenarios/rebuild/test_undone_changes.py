@@ -295,7 +295,6 @@ async def test_a_host_that_needs_its_loader_is_warned_until_a_rehearsal_has_work
 async def test_a_node_that_has_left_gets_no_commands_for_its_old_system(tmp_path):
     async with node_of(tmp_path, 3) as node:
         await fail_after_answer_file(node)
-        await node.world.call("POST", "/api/cluster")
         advice = " ".join((await node.world.call("GET", "/api/cluster/connection/unfinished"))["changes"])
         assert not re.search("pvesr enable|startall", advice)
         assert "`pvesr delete 102-0 --force`" in advice
