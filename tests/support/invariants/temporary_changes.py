@@ -28,6 +28,7 @@ class UndoRule:
         self._owners_values = set()
         self._was_down = False
         self._replicas = {}
+        self._jobs = set()
 
     def follow(self, state, *, is_by_provd):
         """A cluster without a node comes back with saved settings. Its plan says how old those are."""
@@ -40,6 +41,9 @@ class UndoRule:
         for setting in earlier_replicas.keys() - self._replicas.keys():
             del self._settings[setting]
             self._originals.pop(setting, None)
+        earlier_jobs, self._jobs = self._jobs, {(job.id, job.guest) for job in state.replication}
+        for _, vmid in () if is_by_provd else earlier_jobs - self._jobs:  # The owner has deleted it.
+            self._originals.pop(_job_count(vmid), None)
         settings |= self._replicas
         for setting, value in settings.items():
             before = self._settings.get(setting, value)
@@ -112,6 +116,10 @@ def _replicas(state):
                 yield (f"whether {job.target} has a replica of {volid}", pattern), is_there
 
 
+def _job_count(vmid):
+    return f"the number of enabled replication jobs of {vmid}", rf"replication_{vmid}\b|\b{vmid}-\d"
+
+
 def _settings(state):
     """Yield the name of each setting with the pattern of an unfinished step that lists it, and its value."""
     yield ("HA's fencing", "arm_ha"), not state.ha_disarmed
@@ -126,8 +134,7 @@ def _settings(state):
         yield (f"whether the job {job.id} can keep a replica", pattern), not _fails(state, job, guest)
     jobs = Counter(job.guest for job in state.replication if not (job.disable or job.removal))
     for guest in state.guests:
-        pattern = rf"replication_{guest.vmid}\b|\b{guest.vmid}-\d"
-        yield (f"the number of enabled replication jobs of {guest.vmid}", pattern), jobs[guest.vmid]
+        yield _job_count(guest.vmid), jobs[guest.vmid]
         # A restore sets the configuration aside. The record of a rescue does not list that.
         pattern = rf"(?m)^(?!return of).*\b{guest.vmid}\b"
         has_drive = any(map(_DRIVE.fullmatch, guest.config))
