@@ -6,6 +6,7 @@
 # HA's services stay off, and pve-guests, which waits for quorum, is paused. It refuses to be stopped.
 
 key="${PROVD_ROOT:-}/etc/corosync/authkey"
+volatile_key="${PROVD_ROOT:-}/run/provd-corosync-key"
 seconds="$1"
 
 has_met() {
@@ -23,6 +24,8 @@ wait_for_nodes() {
 # An earlier run could let pve-guests go on during this one.
 exec 9>"${PROVD_ROOT:-}/run/provd-meet-nodes.lock"
 flock -w 60 9 || { echo "An earlier attempt is still running." >&2 && exit 1; }
+# A reboot or a signal has ended an earlier run.
+[ "$(readlink "$key")" != "$volatile_key" ] || rm -f "$key" "$volatile_key" || exit
 has_met && exit
 # It is enabled already, perhaps by hand. Without corosync, its HA services would reset it.
 if [ -e "$key" ]; then
@@ -41,11 +44,11 @@ if [ "$(systemctl is-active pve-guests)" = activating ]; then
     # Before it goes on, pmxcfs has to take over the files of the other nodes, or to notice the lost quorum.
     trap 'sleep 5; systemctl kill --signal=CONT pve-guests' EXIT
 fi
-# corosync needs the key only to start. With that file, a reboot would start the guests.
-cp -p "$key.disarmed-by-provd" "$key" && systemctl start corosync >/dev/null 2>&1
+# corosync needs the key only to start. If that survived a reboot, the node would start its guests.
+cp -fp "$key.disarmed-by-provd" "$volatile_key" && ln -s "$volatile_key" "$key" &&
+    systemctl start corosync >/dev/null 2>&1
 status=$?
-rm -f "$key"
-sync "${key%/*}"
+rm -f "$key" "$volatile_key"
 [ "$status" -eq 0 ] && wait_for_nodes && cp -p "$key.disarmed-by-provd" "$key" && exit
 systemctl stop corosync >/dev/null 2>&1 || { trap - EXIT && exit 1; }
 exit 3

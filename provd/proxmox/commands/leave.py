@@ -17,11 +17,16 @@ _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?", re.ASCII)
 
 # --- on the node that leaves -----------------------------------------------------------------------
 
+# A link beside the disabled key is no key: an interrupted `meet_nodes.sh` leaves one, which points into /run.
+_KEY = """\
+key="${PROVD_ROOT:-}/etc/corosync/authkey"
+[ ! -L "$key" ] || [ ! -e "$key.disarmed-by-provd" ] || rm -f "$key" || exit
+"""
+
 # Only the missing key prevents the old system from rejoining at its next boot: pmxcfs restores corosync.conf,
 # and pve-cluster starts corosync even if that is disabled. pve-cluster must stay enabled, because /etc/pve
 # has the SSH keys for this host. Some owners have disabled HA's services, so the enabled ones are noted.
 _DISARM = """\
-key="${PROVD_ROOT:-}/etc/corosync/authkey"
 [ -e "$key.disarmed-by-provd" ] || for unit in pve-ha-crm pve-ha-lrm; do
     ! systemctl -q is-enabled "$unit" || echo "$unit"
 done >"$key.units-of-provd"
@@ -32,7 +37,6 @@ sync "${key%/*}"
 
 # systemd stops corosync-qdevice with corosync, but does not start it again.
 _ARM = """\
-key="${PROVD_ROOT:-}/etc/corosync/authkey"
 [ -e "$key" ] || cp -p "$key.disarmed-by-provd" "$key" || exit 1
 systemctl start corosync || exit
 if [ -e "$key.disarmed-by-provd" ]; then
@@ -171,12 +175,12 @@ def disarm_command() -> str:
 
     It stops the HA services, but corosync runs until it is stopped.
     """
-    return shell(_DISARM)
+    return shell(_KEY + _DISARM)
 
 
 def arm_command() -> str:
     """Return the command that undoes `disarm_command`, and starts corosync and the HA services again."""
-    return shell(FUNCTIONS + _ARM)
+    return shell(FUNCTIONS + _KEY + _ARM)
 
 
 def stop_corosync_command() -> str:

@@ -1,9 +1,11 @@
 """A node that can have quorum alone starts no guest before its corosync has met another node."""
 
+import shutil
 from importlib.resources import files
 
 import pytest
 
+from provd.proxmox.commands.leave import arm_command, disarm_command
 from provd.proxmox.ssh.shell import shell
 from support.fake_root import FakeRoot
 
@@ -60,3 +62,38 @@ async def test_a_node_that_is_enabled_already_keeps_its_corosync(tmp_path):
 
 async def test_corosync_does_not_start_before_the_boot_has_reached_the_guests(tmp_path):
     assert await meet(tmp_path, nodes=2, guests="inactive") == (1, [], False)
+
+
+async def interrupt(directory, *, reboots):
+    """Return a node whose script was killed while corosync started."""
+    node = FakeRoot(directory)
+    node.put(f"{KEY}.disarmed-by-provd", "secret", 0o400)
+    node.program("corosync-quorumtool")
+    node.program("systemctl", f'[ "$*" != "start corosync" ] || {{ cp {KEY} loaded; kill -KILL $PPID; }}')
+    await node.run(shell(SCRIPT, "3"))
+    assert node.read("loaded") == "secret"
+    if reboots:
+        shutil.rmtree(directory / "run")
+    node.program("systemctl")
+    return node
+
+
+async def test_a_reboot_while_corosync_starts_leaves_the_node_disabled(tmp_path):
+    await interrupt(tmp_path, reboots=True)
+    assert not (tmp_path / KEY).exists()
+
+
+@pytest.mark.parametrize("reboots", [True, False])
+@pytest.mark.parametrize(
+    ("command", "exit_status", "key"),
+    [
+        pytest.param(arm_command(), 0, KEY, id="enable"),
+        pytest.param(disarm_command(), 0, f"{KEY}.disarmed-by-provd", id="disable"),
+        pytest.param(shell(SCRIPT, "1"), 3, f"{KEY}.disarmed-by-provd", id="again"),
+    ],
+)
+async def test_the_key_stays_on_disk_after_an_interruption(tmp_path, reboots, command, exit_status, key):
+    node = await interrupt(tmp_path, reboots=reboots)
+    assert (await node.run(command)).exit_status == exit_status
+    shutil.rmtree(tmp_path / "run")
+    assert node.files("usr/", "loaded", f"{KEY}.units-of-provd") == {key: "secret"}
