@@ -69,7 +69,7 @@ def blueprint(parts: Parts) -> Blueprint:
         await check_password(parts, host_id, body.cluster_password)
         view = await removal_view(parts, host_id, body)
         if wants_fragment():
-            return fragment("hosts/host/removal.html", removal=view, wipe=body.wipe)
+            return fragment("hosts/host/dialogs/removal.html", removal=view, wipe=body.wipe)
         return view
 
     return routes

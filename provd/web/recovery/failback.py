@@ -224,7 +224,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
             parts, host, parts.store.read(lambda db: resolve_orders(db, host, body)).guests
         )
         return (
-            fragment("hosts/host/return-form.html", plan=view, name=host.hostname)
+            fragment("hosts/host/dialogs/return-form.html", plan=view, name=host.hostname)
             if wants_fragment()
             else view
         )

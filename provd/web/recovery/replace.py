@@ -311,7 +311,7 @@ def blueprint(parts: Parts) -> Blueprint:
         if not wants_fragment():
             return view
         return fragment(
-            "hosts/host/replace-form.html",
+            "hosts/host/dialogs/replace-form.html",
             replacement=view,
             name=facts.name,
             now=rfc3339(report.at),

@@ -249,7 +249,7 @@ def _as_rows(parts: Parts, host_id: HostId, plan: RescuePlan) -> Response:
         for guest in plan.guests
     )
     return fragment(
-        "hosts/host/outage-plan.html",
+        "hosts/host/banners/outage-plan.html",
         rows=planned_rows(plan, report.reading.guests if report is not None else ()),
         vmids=[guest.vmid for guest in plan.guests],
         obstacles=[preflight_check_view(check) for check in blocking],
@@ -280,4 +280,4 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
         view = rescue_view(plan)
         if not wants_fragment():
             return view
-        return fragment("hosts/host/rescue-form.html", plan=view, name=plan.node, asked=body)
+        return fragment("hosts/host/dialogs/rescue-form.html", plan=view, name=plan.node, asked=body)
