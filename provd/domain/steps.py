@@ -7,6 +7,15 @@ from attrs import frozen
 from provd.domain.operations import Outcome
 
 
+class Idle(str):
+    """What a step returns if it had nothing to do: the reason, such as "its profile has none".
+
+    A step that has changed something, or could not find out whether it must, returns a plain text.
+    """
+
+    __slots__ = ()
+
+
 @frozen(kw_only=True)
 class StepRow:
     name: str
@@ -23,6 +32,8 @@ class StepRow:
     line: int | None = None
     """The last line of the operation's log when the step started."""
     undone: bool = False
+    idle: bool = False
+    """Whether it had nothing to do. Never true for a step that has failed or warned."""
 
     @property
     def started(self) -> bool:

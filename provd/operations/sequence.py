@@ -14,7 +14,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.errors import Incomplete, Reason, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind, Operation, OperationOptions, Outcome
-from provd.domain.steps import StepRow
+from provd.domain.steps import Idle, StepRow
 from provd.operations.context import Context, Services
 from provd.operations.copy_first import copy_first
 from provd.operations.registry import Registry
@@ -181,6 +181,7 @@ class Sequencer:
         app_state = self.services.app_state
         kind = self.registry.kinds[operation.kind]
         known = kind.steps
+        may_be_repeated = True  # provd may have stopped in the first step, after that had done its work.
         while row := next((row for row in self.rows(operation) if row.started and not row.outcome), None):
             step = known[row.name]
             context = self.services.context(operation)
@@ -197,8 +198,11 @@ class Sequencer:
             except Incomplete as exc:
                 detail = str(exc)
                 outcome = Outcome.FAILED
-                await app_state.write_pending()
-            await app_state.change(partial(_finish, context, step, outcome, detail))
+            is_idle = isinstance(detail, Idle) and not may_be_repeated
+            if is_idle or outcome is Outcome.FAILED:
+                await app_state.write_pending()  # The step may have queued a warning.
+            await app_state.change(partial(_finish, context, step, outcome, detail, is_idle))
+            may_be_repeated = False
 
     def _to_undo(self, operation: Operation) -> Sequence[Step]:
         """Return the started steps that are not undone yet, in reverse, then those whose undo always runs."""
@@ -244,7 +248,9 @@ class Sequencer:
             await app_state.change(lambda change: steps.put(change.db, operation.id, rows))
 
 
-def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change: Change) -> None:
+def _finish(
+    context: Context, step: Step, outcome: Outcome, detail: str, is_idle: bool, change: Change
+) -> None:
     """Save the outcome of the current step, start the next one, and update the host's unfinished steps.
 
     After a step that `commits`, the operation counts as done and releases the membership lock.
@@ -252,6 +258,8 @@ def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change:
     db = change.db
     operation = context.operation
     steps.end_current(db, operation.id, outcome, detail, change.at)
+    if is_idle:
+        steps.set_idle(db, operation.id, step.name)
     steps.start_next(db, operation.id, change.at)
     if outcome is Outcome.DONE:
         unfinished_steps.resolve(db, context.host_id, step.name)

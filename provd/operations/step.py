@@ -68,6 +68,7 @@ class Step:
     do: Callable[[Context], Awaitable[str | None]]
     """Does the work, and returns what it did. It must be safe to repeat, because provd can stop at any point.
 
+    It returns an `Idle` if it had nothing to do.
     After `Incomplete` the operation continues, and the step stays unfinished. Other errors end the operation.
     """
     when: Callable[[Situation], bool] = lambda _: True

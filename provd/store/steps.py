@@ -60,7 +60,7 @@ def move(db: Db, operation_id: OperationId, names: Sequence[str], after: str) ->
     )
     db.executemany(
         """UPDATE steps SET phase = ?, started_at = NULL, ended_at = NULL, outcome = NULL, detail = '',
-                  line = NULL WHERE operation_id = ? AND name = ?""",
+                  line = NULL, idle = 0 WHERE operation_id = ? AND name = ?""",
         [(phases[after], operation_id, name) for name in names],
     )
 
@@ -82,6 +82,16 @@ def end_current(db: Db, operation_id: OperationId, outcome: Outcome, detail: str
         """UPDATE steps SET outcome = ?, detail = ?, ended_at = ?
             WHERE operation_id = ? AND started_at IS NOT NULL AND outcome IS NULL""",
         (outcome, detail, timestamp(at), operation_id),
+    )
+
+
+def set_idle(db: Db, operation_id: OperationId, name: str) -> None:
+    """Record that this step had nothing to do, unless a warning or an error was logged since its start."""
+    db.execute(
+        """UPDATE steps SET idle = 1 WHERE operation_id = ?1 AND name = ?2 AND NOT EXISTS
+                  (SELECT 1 FROM activity
+                    WHERE operation_id = ?1 AND id > coalesce(steps.line, 0) AND level <> 'info')""",
+        (operation_id, name),
     )
 
 

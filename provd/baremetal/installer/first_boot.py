@@ -116,8 +116,11 @@ def restart_command() -> str:
     return shell(_RESTART)
 
 
-async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> None:
-    """Reboot the host over SSH if its first boot or its profile needs that, and wait until it has booted."""
+async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> bool:
+    """Reboot the host over SSH if its first boot or its profile needs that, and wait until it has booted.
+
+    Returns whether it has rebooted.
+    """
     reported = False
     pauses = Pauses(RESTART_SECONDS)
     while True:
@@ -126,7 +129,7 @@ async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> None:
             async with ssh.open() as session:
                 done = await session.run(restart_command())
                 if not (state := done.stdout.strip()) and done.exit_status == 0:
-                    return
+                    return reported
         except (AuthRefused, HostKeyMismatch):
             raise
         except SshFailed:

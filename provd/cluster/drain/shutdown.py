@@ -16,6 +16,7 @@ from provd.cluster.guests import autostart
 from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, Incomplete
+from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
@@ -83,7 +84,7 @@ async def take_from_ha(context: Context, sids: Sequence[str]) -> str:
         )
     for sid in (pending := _unfinished_guests(context, RETURN_TO_HA)):
         await context.services.admin.run(ignore_command(sid))
-    return ", ".join(pending) or "HA manages none of them"
+    return ", ".join(pending) or Idle("HA manages none of them")
 
 
 async def _running(context: Context) -> frozenset[int]:
@@ -103,7 +104,7 @@ async def _return_to_ha(context: Context) -> str:
     ready for that.
     """
     if not (sids := _unfinished_guests(context, RETURN_TO_HA)):
-        return "there are none"
+        return Idle("there are none")
     try:
         must_end_maintenance = context.has_unfinished(steps.END_MAINTENANCE.name)
         if must_end_maintenance or not await steps.has_left_maintenance(context):
@@ -145,7 +146,7 @@ async def _start_again(context: Context) -> str:
     Raises `Incomplete` if any does not start in time.
     """
     if not (wanted := unfinished_starts(context)):
-        return "none was shut down"
+        return Idle("none was shut down")
     problems = [f"its guests did not start within {duration(autostart.START_SECONDS)}"]
     with trio.move_on_after(autostart.START_SECONDS):
         try:

@@ -11,6 +11,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.final_backup import backups_that_stay
 from provd.domain.guests.guest_progress import GuestStage
+from provd.domain.steps import Idle
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.store import unfinished_steps
@@ -24,7 +25,7 @@ async def _bring_back(context: Context) -> str:
     Returns their names as text. Raises `Incomplete` if any is not back.
     """
     if not (guests := recorded(context)):
-        return "there are none"
+        return Idle("there are none")
     await context.services[MembershipLock].release(context.operation)  # Other hosts need not wait for this.
     try:
         if failed := await commands.resume(context.run, guests.values(), starts=False):

@@ -14,6 +14,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import program_of
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.operations import Kind
+from provd.domain.steps import Idle
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
@@ -95,7 +96,7 @@ async def _start(context: Context) -> str:
             problems = [f"provd could not start its guests: {exc}"]
     if problems:
         raise context.incomplete(Event.GUEST_NOT_STARTED, "; ".join(problems))
-    return f"started {started}" if started else "there are none"
+    return f"started {started}" if started else Idle("there are none")
 
 
 def _is_replaced(context: Context) -> bool:

@@ -14,6 +14,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import ClusterFailed, ProfileFailed, Reason, UpdateFailed
+from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.domain.updates.packages import Updates
 from provd.domain.updates.versions import RUN_MACHINES, Lag, Versions, lags, newest
@@ -75,7 +76,7 @@ async def _match(context: Context) -> str:
     If the versions cannot be compared, it raises `Incomplete`, or `UpdateFailed` if apt may have run.
     """
     if context.services.access.creates(context.host):
-        return "it is the first node"
+        return Idle("it is the first node")
     context = await context.with_password()
     try:
         return await _catch_up(context)
@@ -121,7 +122,7 @@ async def _catch_up(context: Context) -> str:
         obstacles = [*await _holds_and_pins(context, own, behind), *obstacles]
         await record_lags(context, behind)
         raise context.incomplete(Event.UPDATE_NOTE, _stays_behind(context.node, behind, obstacles))
-    result = "it is not behind the other nodes"
+    result: str = Idle("it is not behind the other nodes")
     if has_begun:
         result = f"updated to pve-manager {own.versions['pve-manager']}"
     return f"{result}, but was not compared with {', '.join(unread)}" if unread else result

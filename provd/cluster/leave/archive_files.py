@@ -5,6 +5,7 @@ import trio
 from provd.domain.activity import Event
 from provd.domain.cluster.config_backup import Archive
 from provd.domain.errors import ProfileFailed, SshFailed, StoreError, StoreUnavailable
+from provd.domain.steps import Idle
 from provd.domain.text import wording
 from provd.host_os.config_backup.archives import does_not_fit_error
 from provd.host_os.config_backup.read.read_node import SystemReader
@@ -35,7 +36,7 @@ async def _archive(context: Context) -> str:
         cause = f"the files of the old system were not archived, so nothing was erased: {exc}"
         raise ProfileFailed(cause, advice=ADVICE) from exc
     if archive is None:
-        return "it has none that need it"
+        return Idle("it has none that need it")
     result = f"{wording.counted(archive.files, 'file')} with {wording.size(archive.size)}"
     message = f"archived {result} of the old system, until {archive.expires_at:%Y-%m-%d}"
     await context.report(Event.ARCHIVE_SAVED, message)

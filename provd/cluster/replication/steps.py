@@ -13,11 +13,12 @@ from provd.cluster.replication import commands
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.steps import Idle
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.store import unfinished_steps
 
-NO_JOBS = "no job replicates to it"
+NO_JOBS = Idle("no job replicates to it")
 
 
 async def _jobs(context: Context) -> Sequence[ReplicationJob]:

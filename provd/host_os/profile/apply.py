@@ -15,6 +15,7 @@ from provd.domain.operations import Outcome
 from provd.domain.provisioning.network import link_addresses
 from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.profile import NO_PROFILE, Profile
+from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.host_os.network import read_management
 from provd.host_os.profile.steps import SetupStep
@@ -69,7 +70,7 @@ async def run_profile_steps(
     A failed step does not stop the others. Raises `Incomplete` at the end if any has failed.
     """
     if not steps:
-        return "its profile has none"
+        return Idle("its profile has none")
     titles = [step.title for step in steps]
     state = context.host.state
 
@@ -80,19 +81,18 @@ async def run_profile_steps(
 
     await context.app_state.change(plan)
     taken = {record.title for record in context.profile_steps if record.outcome is not None}
-    for step in steps:
-        if step.title not in taken:
-            await _run_step(context, run, step)
+    details = [await _run_step(context, run, step) for step in steps if step.title not in taken]
     results = [record for record in context.profile_steps if record.title in titles]
     failed = [record for record in results if record.outcome is Outcome.FAILED]
     summary = "; ".join(f"{record.title}: {record.detail}" for record in failed or results)
     if failed:
         raise Incomplete(summary)
-    return summary
+    is_idle = len(details) == len(steps) and all(isinstance(detail, Idle) for detail in details)
+    return Idle(summary) if is_idle else summary
 
 
-async def _run_step(context: OperationContext, run: Run, step: SetupStep) -> None:
-    """Run one profile step within its time limit, and record its outcome.
+async def _run_step(context: OperationContext, run: Run, step: SetupStep) -> str:
+    """Run one profile step within its time limit, record its outcome, and return what it did.
 
     A failure is only logged as a warning, because the host works without the step.
     """
@@ -100,7 +100,7 @@ async def _run_step(context: OperationContext, run: Run, step: SetupStep) -> Non
     detail = f"it took longer than {duration(step.seconds)}"
     with trio.move_on_after(step.seconds):
         try:
-            detail = await step.take(run) or "no change needed"
+            detail = await step.take(run) or Idle("no change needed")
             outcome = Outcome.DONE
         except ProfileFailed as exc:
             detail = str(exc)
@@ -117,3 +117,4 @@ async def _run_step(context: OperationContext, run: Run, step: SetupStep) -> Non
         change.note(activity)
 
     await context.app_state.change(finish)
+    return detail

@@ -12,6 +12,7 @@ from provd.domain.errors import CannotInstall, Incomplete, ProfileFailed
 from provd.domain.failures import NoPlan
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.restore import Restore
+from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.profile.apply import HostProfiles
@@ -109,7 +110,7 @@ def _step(name: str, title: str, action: Callable[[Context], Awaitable[str]], ad
     async def do(context: Context) -> str:
         try:
             with trio.fail_after(STEP_SECONDS):
-                return await action(context) or "no change needed"
+                return await action(context) or Idle("no change needed")
         except (ProfileFailed, trio.TooSlowError) as exc:
             why = str(exc) or f"it did not answer within {duration(STEP_SECONDS)}"
             raise CannotInstall(

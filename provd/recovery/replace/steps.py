@@ -25,6 +25,7 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import ANSWERED, SETTLED
 from provd.domain.operations import Stage
 from provd.domain.recovery.replace import FormerHost, FormerSystem, NewMachine, Replacement
+from provd.domain.steps import Idle
 from provd.host_os.profile.apply import HostProfiles
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
@@ -409,7 +410,7 @@ async def _share_key(context: Context) -> str:
     Return their names. If one fails, the step is reported as incomplete.
     """
     if not context.has_unfinished(SHARE_KEY.name):
-        return "all nodes were online"
+        return Idle("all nodes were online")
     admin = context.services.admin
     problems = []
     offline = (await admin.cluster(context.password)).without_node(context.node).offline

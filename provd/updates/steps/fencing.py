@@ -8,6 +8,7 @@ import trio
 from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete
+from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.host_os.apt.run import update_progress
 from provd.operations.context import Context
@@ -46,7 +47,7 @@ async def _disarm(context: Context) -> str:
     `DeadlinePassed`.
     """
     if await context.services.admin.fencing(context.node) is not Fencing.ARMED:
-        return "HA resets no node"
+        return Idle("HA resets no node")
     await context.mark_unfinished(
         ARM_HA.name, "HA is disarmed in the whole cluster, so it recovers no guest."
     )
@@ -64,7 +65,7 @@ async def _disarm(context: Context) -> str:
 async def _arm(context: Context) -> str:
     """Arm HA again if provd has disarmed it, and wait for that. Raises `Incomplete` if it stays disarmed."""
     if not context.has_unfinished(ARM_HA.name):
-        return "provd has not disarmed it"
+        return Idle("provd has not disarmed it")
     # Another node may need HA to stay disarmed for its own reboot.
     await context.services[MembershipLock].acquire(context.operation)
     try:

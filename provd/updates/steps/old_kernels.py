@@ -8,6 +8,7 @@ import trio
 from provd.domain.activity import Event, Level
 from provd.domain.errors import OutsideFailed, UpdateFailed
 from provd.domain.operations import Outcome
+from provd.domain.steps import Idle
 from provd.domain.updates.kernels import Kernel
 from provd.domain.updates.packages import Updates
 from provd.host_os.kernels import remove
@@ -42,7 +43,7 @@ async def _remove(context: Context) -> str:
     if any(row.outcome is Outcome.FAILED for row in rows):
         return "all stay, because a step has failed"
     if not _last_report(context).old_kernels:
-        return "there are none"
+        return Idle("there are none")
     try:
         with trio.fail_after(REMOVE_SECONDS):
             return await _remove_and_verify(context)
@@ -71,7 +72,7 @@ async def _remove_and_verify(context: Context) -> str:
         raise UpdateFailed(f"it still has {_names(stayed)}")
     if chosen:
         await context.report(Event.UPDATE_NOTE, f"removed these old kernels: {_names(chosen)}")
-    return _names(chosen) or "there are none"
+    return _names(chosen) or Idle("there are none")
 
 
 def _on_cancel(context: Context) -> Iterator[str]:

@@ -10,6 +10,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.checks import Check, Result
 from provd.domain.errors import ClusterFailed, DeadlinePassed, UpdateFailed
 from provd.domain.failures import NoAnswer
+from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.domain.updates.packages import Updates
 from provd.host_os.apt import download
@@ -106,7 +107,7 @@ async def _download(context: Context) -> str:
     report = context.services[NodeChecks].pending.last(context.host)
     found = report.updates if report is not None else None
     if isinstance(found, Updates) and not (found.packages and found.download):
-        return "it has all packages"
+        return Idle("it has all packages")
     with trio.move_on_after(ANSWER_SECONDS):  # The next command reports a node that does not answer.
         await download.begin(context.run)
     if errors := await _wait_for_download(context):
@@ -125,7 +126,7 @@ async def _install(context: Context) -> str:
         found = await read_updates(context, refresh=False)
         refuse_if_blocked(_checks(context, found))
         if not found.packages:
-            return "there are none"
+            return Idle("there are none")
         before = await read_working_state(context, with_guests=True)
         await context.app_state.change(
             lambda change: updates.set_before_apt(change.db, context.operation.id, before)

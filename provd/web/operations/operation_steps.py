@@ -21,6 +21,8 @@ class RecordedStepView(TypedDict):
     until: Time | None
     detail: str
     """What it did, or why it failed."""
+    idle: bool
+    """Whether it had nothing to do. Never true for a step that has failed or warned."""
 
 
 class StepView(TypedDict):
@@ -80,6 +82,7 @@ def _step_view(row: StepRow) -> RecordedStepView:
         "since": _time(row.started_at),
         "until": _time(row.ended_at),
         "detail": row.detail,
+        "idle": row.idle,
     }
 
 

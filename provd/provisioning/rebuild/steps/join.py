@@ -26,6 +26,7 @@ from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, JoinF
 from provd.domain.hosts import HostId, IPAddress
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
+from provd.domain.steps import Idle
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.host_os.profile.apply import HostProfiles
@@ -69,7 +70,9 @@ async def _confirm(context: Context) -> str:
     host_id = context.host_id
     identity = app_state.store.read(lambda db: identities.get(db, host_id))
     if identity.established or context.services.config.identity is not NewMachines.CONFIRM:
-        return "" if identity.established else "skipped: the configuration trusts new machines"
+        return (
+            Idle("it is known") if identity.established else "skipped: the configuration trusts new machines"
+        )
     if identity.undecided is not None:
         await context.report(
             Event.HOST_MACHINE_NEW,

@@ -9,6 +9,7 @@ from functools import partial
 from provd.cluster.ceph import steps
 from provd.cluster.infrastructure_guests import uplink
 from provd.domain.activity import Event
+from provd.domain.steps import Idle
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.provisioning.rebuild.options import is_manual_install
@@ -44,7 +45,7 @@ async def _defer_failed_downloads(context: Context) -> str:
     if not any(map(context.has_unfinished, DOWNLOADS)) or (
         not was_offline and await uplink.reaches_repository(context.run)
     ):
-        return "nothing waits for it"
+        return Idle("nothing waits for it")
     message = (
         f"{context.node} has reached no package repository. provd installs the missing packages by itself "
         "as soon as one answers"

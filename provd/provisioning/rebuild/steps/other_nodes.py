@@ -7,6 +7,7 @@ import trio
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
 from provd.domain.provisioning.profile import Repositories
+from provd.domain.steps import Idle
 from provd.domain.text.wording import duration, listed
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.steps import free_repository_step
@@ -34,7 +35,7 @@ async def _take_repository(context: Context) -> str:
     """
     profile = context.services[HostProfiles].of(context.host)
     if profile.repositories or profile.subscription_key:
-        return "its profile decides"
+        return Idle("its profile decides")
     step = free_repository_step()
     try:
         with trio.fail_after(step.seconds):

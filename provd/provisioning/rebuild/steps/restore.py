@@ -10,6 +10,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import Incomplete, ProfileFailed
 from provd.domain.provisioning.restore import Restore
+from provd.domain.steps import Idle
 from provd.host_os.config_backup.read.collect import READ_SECONDS, Detail, read_settings
 from provd.host_os.profile import steps as profile_steps
 from provd.host_os.profile.apply import run_profile_steps
@@ -90,7 +91,7 @@ async def _apply_sdn(context: Context) -> str:
     """Apply the cluster's SDN configuration on the new node, if there is one."""
     with trio.move_on_after(ANSWER_SECONDS):  # The step below reports a host that does not answer.
         if not await actions.has_sdn(context.run):
-            return "the cluster has none"
+            return Idle("the cluster has none")
     advice = "Apply it in Proxmox VE: Datacenter → SDN"
     step = profile_steps.SetupStep(title="SDN", take=actions.apply_sdn, advice=advice, seconds=300)
     return await run_profile_steps(context, context.run, [step])

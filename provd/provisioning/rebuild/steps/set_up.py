@@ -16,6 +16,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, ProfileFailed
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.restore import Restore
+from provd.domain.steps import Idle
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.network import check_network
 from provd.host_os.next_boot.checks import check_next_boot
@@ -85,7 +86,7 @@ async def _set_up_network(context: Context) -> str:
     """
     interfaces = context.services[HostProfiles].of(context.host).network
     if interfaces is None:
-        return "its profile has none"
+        return Idle("its profile has none")
     step = profile_steps.network_step(interfaces)
     if not context.has_temporary_key and await cluster_needs_network(context):
         step = evolve(step, take=partial(check_network, interfaces=interfaces))
@@ -149,11 +150,12 @@ async def _secure_nics(context: Context) -> None:
     await pin_nic_names(context.run)
 
 
-async def _reboot_if_needed(context: Context) -> None:
+async def _reboot_if_needed(context: Context) -> str:
     """Secure the NIC drivers and names, and reboot the new system if a package or setting needs it."""
     with context.services[HostDeadlines].deadline(context.host_id, State.FIRST_BOOT):
         await _secure_nics(context)
-        await first_boot.restart_if_needed(context, context.ssh)
+        has_rebooted = await first_boot.restart_if_needed(context, context.ssh)
+    return "" if has_rebooted else Idle("none needs it")
 
 
 async def _boot_obstacles(context: Context) -> str:
@@ -176,7 +178,7 @@ async def _check_restart(context: Context) -> str:
     Raises `Incomplete` if a reboot is needed, but not safe.
     """
     if not await _ask_node(context, shell(RESTART_WANTED)):
-        return "none is needed"
+        return Idle("none is needed")
     node = context.node
     await context.mark_unfinished(
         CHECK_RESTART.name, "provd has not checked its next boot. Repair it before a reboot."

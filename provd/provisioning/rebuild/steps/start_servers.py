@@ -22,6 +22,7 @@ from provd.domain.errors import ClusterFailed, Incomplete
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.guests.recovery_options import GuestRecovery
+from provd.domain.steps import Idle
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step
 from provd.provisioning.rebuild.options import RebuildOptions
@@ -70,7 +71,7 @@ async def _postpone(context: Context) -> str:
     Downloads only move if the host is cut off from the internet without them.
     """
     if not (servers := uplink.dead_servers(context)):
-        return "none of its guests is a server"
+        return Idle("none of its guests is a server")
     if context.has_unfinished(unfinished_steps.BRING_BACK):
         await context.app_state.change(
             lambda change: uplink.mark_servers_unfinished(change.db, context.host_id, servers)
@@ -141,7 +142,7 @@ async def _start_network(context: Context) -> str:
     Raises `Incomplete` if one does not run and the host is still cut off.
     """
     if not (servers := uplink.dead_servers(context)):
-        return "there are none"
+        return Idle("there are none")
     await context.app_state.change(partial(plan_remaining_steps, context, START_NETWORK.name))
     vmids = {server.vmid for server in servers if server.role in NETWORK}
     if running := await _bring_up(context, vmids):

@@ -13,6 +13,7 @@ from provd.domain.provisioning.local_storage import (
     of_other_systems,
     restriction,
 )
+from provd.domain.steps import Idle
 from provd.host_os.scripts import run_script
 from provd.operations.context import Context
 from provd.operations.step import Step
@@ -61,7 +62,7 @@ async def _add_storage(context: Context) -> str:
             f"the system disk of {node} has no {storage.id}. To take it away from that node, run `{command}`"
         )
         await context.report(Event.PROFILE_APPLIED, message, Level.WARNING)
-    return f"added {change.id}" if change else "nothing to add"
+    return f"added {change.id}" if change else Idle("nothing to add")
 
 
 ADD_STORAGE = Step(

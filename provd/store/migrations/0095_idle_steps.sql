@@ -1,0 +1,1 @@
+ALTER TABLE steps ADD COLUMN idle INTEGER NOT NULL DEFAULT 0;   -- it had nothing to do
