@@ -12,6 +12,7 @@ from provd.baremetal.pxe.stalled_loaders import check_local_boot
 from provd.domain.checks import Check, Result, warning
 from provd.domain.cluster.way_back import hold_message
 from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
 from provd.domain.text.wording import listed
 from provd.monitoring.health import alerts
@@ -26,10 +27,11 @@ from provd.monitoring.infrastructure_guests.alerts import own_backup_alerts
 from provd.parts import Parts
 from provd.provisioning.rebuild.steps.join import MARK_AS_READY, cannot_be_added_again, has_joined
 from provd.recovery.failback.alerts import of_rescued
+from provd.recovery.repair.label import repair_label
 from provd.recovery.rescue.alerts import of_missing_replicas
 from provd.status import own_checks
 from provd.status.hosts import attention_of, displayed_host
-from provd.store import hosts, operations, unfinished_steps
+from provd.store import activity, hosts, operations, unfinished_steps
 from provd.store.cluster import paused_replication, way_back
 from provd.store.database import Db, now
 from provd.store.guests import guest_orders, known_guests
@@ -45,6 +47,13 @@ _WAITS: Mapping[str | None, str] = {
     "password": "waits for the cluster's root password",
     "late": "takes longer than usual",
 }
+_DAMAGE: Mapping[State | None, str] = {
+    State.INSTALLING: "Its disk may be half written, so it may have no system that boots.",
+    State.INSTALLED: "Its new system is installed, but has not contacted provd.",
+    **dict.fromkeys((State.FIRST_BOOT, State.JOINING), "Its new system is installed, but not fully set up."),
+}
+"""What is wrong with a host that has failed in this state."""
+_FIX_THE_CAUSE = "First fix the cause, which its page names."
 _TO_FINISH = timedelta(hours=1)
 """Whoever has started an operation gets this time for what it has left."""
 
@@ -214,6 +223,16 @@ def _of_stalled_loaders(parts: Parts) -> Iterator[Finding]:
             yield Alert(name="boot_loader", message=check.message, action=action, host=host, can_accept=True)
 
 
+def _after_answer_file(db: Db, host: Host) -> Action:
+    """Return the next step for a host that has failed after its installer got the answer file."""
+    if host.retry_until is not None:
+        return host_action(host, "Finish the setup…", "retry", "#retry-form", _FIX_THE_CAUSE)
+    advice = _FIX_THE_CAUSE
+    if has_joined(db, host.id):
+        advice += " If it works in the cluster as it should, mark it as ready instead."
+    return host_action(host, "Rebuild…", "rebuild", "#rebuild", advice)
+
+
 def _failed(db: Db, host: Host) -> Alert:
     """Return the alert for a host whose last operation has failed, with the next step for that kind.
 
@@ -223,16 +242,15 @@ def _failed(db: Db, host: Host) -> Alert:
     kind = last and last.kind
     is_cancelled = last is not None and last.outcome is Outcome.CANCELLED
     is_missed = config_backup.pinned(db, host.id) is not None or has_joined(db, host.id)
-    message = (
-        f"The last operation of {host.hostname} {'was cancelled' if is_cancelled else 'did not finish'}."
-    )
+    noun = last.noun if last is not None else "last operation"
+    message = f"The {noun} of {host.hostname} {'was cancelled' if is_cancelled else 'did not finish'}."
     action = host_action(host, "See why", "show")
     if is_back := way_back.is_back(db, host.id):
         message = f"The rebuild of {host.hostname} did not finish, and its old system is back."
-        if unfinished_steps.steps(db, host.id):
+        if unfinished := unfinished_steps.steps(db, host.id):
             message = f"{message} {_what_is_left(db, host)}"
             is_missed = True
-        action = host_action(host, "Continue…", "repair", "#leftovers")
+        action = host_action(host, f"{repair_label(unfinished)}…", "repair", "#leftovers")
     elif kind is not Kind.REPLACE and (record := way_back.of(db, host.id)) is not None:
         message = f"{message} {record.message}"
     elif kind is Kind.REPLACE and host.retry_until is None:
@@ -243,6 +261,9 @@ def _failed(db: Db, host: Host) -> Alert:
         if cannot_be_added_again(db, host.id):
             advice = MARK_AS_READY
         action = host_action(host, "See why", "show", advice=advice)
+    elif damage := _DAMAGE.get(activity.state_before_failure(db, host.id)):
+        message = f"{message} {damage}"
+        action = _after_answer_file(db, host)
     if unfinished_steps.RELEASE_GUESTS in unfinished_steps.steps(db, host.id):
         message = f"{message} {hold_message(host.hostname)}"
         is_missed = True

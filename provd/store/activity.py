@@ -143,6 +143,23 @@ def state_change_rows(db: Db, operation_id: OperationId) -> list[Activity]:
     return [from_row(row, Activity) for row in rows]
 
 
+def state_before_failure(db: Db, host_id: HostId) -> State | None:
+    """Return the state in which the host last failed, or None if the log does not have that."""
+    row = db.execute(
+        """SELECT before FROM activity WHERE host_id = ? AND after = ? AND before IS NOT after
+            ORDER BY id DESC LIMIT 1""",
+        (host_id, State.FAILED),
+    ).fetchone()
+    return State(row["before"]) if row is not None and row["before"] else None
+
+
+def has_since(db: Db, host_id: HostId, at: datetime, events: Collection[Event]) -> bool:
+    """Whether the host has a row with one of `events` that is later than `at`."""
+    marks = ", ".join("?" * len(events))
+    query = f"SELECT 1 FROM activity WHERE host_id = ? AND at > ? AND event IN ({marks}) LIMIT 1"
+    return db.execute(query, (host_id, timestamp(at), *events)).fetchone() is not None
+
+
 def warnings_and_errors(db: Db, operation_id: OperationId, limit: int) -> list[Activity]:
     """Return the last `limit` warnings and errors of an operation, oldest first.
 

@@ -192,6 +192,18 @@ def latest(db: Db, limit: int, *, host_id: HostId | None = None) -> list[Operati
     return [_operation_from_row(row) for row in rows]
 
 
+def before(db: Db, limit: int, operation_id: OperationId) -> list[Operation]:
+    """Return the `limit` operations that precede this one, newest first."""
+    rows = db.execute(f"{_OPERATION} WHERE id < ? ORDER BY id DESC LIMIT ?", (operation_id, limit))
+    return [_operation_from_row(row) for row in rows]
+
+
+def later_on_host(db: Db, operation: Operation) -> list[Operation]:
+    """Return the operations that have followed this one on its host, oldest first."""
+    query = f"{_OPERATION} WHERE host_id = ? AND id > ? ORDER BY id"
+    return [_operation_from_row(row) for row in db.execute(query, (operation.host_id, operation.id))]
+
+
 def latest_that_count(db: Db, limit: int, host_id: HostId) -> list[Operation]:
     """Return a host's latest operations like `latest`, without those of the owner that never reached it.
 

@@ -25,6 +25,8 @@ RETURN_OLD_SYSTEM = "return_old_system"
 RELEASE_GUESTS = "release_guests"
 _REPLICATION_PREFIX = "replication_"
 
+GUESTS_AWAY = "Its guests are on other nodes"
+"""How the message of `RETURN_GUESTS` begins."""
 _GUEST_MESSAGES = {
     START_GUESTS: "These guests still have to start",
     START_AGAIN: "These guests were shut down for its reboot",
@@ -226,6 +228,6 @@ def _describe_guests(db: Db, host_id: HostId) -> None:
         for row in db.execute("SELECT * FROM guests_away WHERE host_id = ? ORDER BY vmid", (host_id,))
     )
     if places:
-        put(db, host_id, RETURN_GUESTS, f"Its guests are on other nodes: {places}.")
+        put(db, host_id, RETURN_GUESTS, f"{GUESTS_AWAY}: {places}.")
     else:
         resolve(db, host_id, RETURN_GUESTS)

@@ -24,6 +24,7 @@ from provd.domain.operations import kind_words
 from provd.domain.roles import Role
 from provd.domain.text.labels import check_words, state_words
 from provd.domain.text.wording import capitalized, counted, size
+from provd.recovery.repair.label import repair_label
 from provd.store import activity
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
@@ -231,6 +232,7 @@ def environment() -> Environment:
         "page": lambda href: PAGE_NAMES.get(urlsplit(href).path, "the page"),
         "source": source_words,
         "prose": prose,
+        "repair_label": repair_label,
         "group": group,
         "place": place,
         "step": lambda state: f"step {REBUILD_STATES.index(state) + 1} of {len(REBUILD_STATES)}",

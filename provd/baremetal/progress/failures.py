@@ -11,7 +11,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import TRAITS, Operation, Outcome
 from provd.domain.text.wording import capitalized
 
-RETRY = "“Continue” on the host's page goes on without a reinstallation."
+RETRY = "“Finish the setup” on the host's page goes on without a reinstallation."
 
 
 @frozen(kw_only=True)

@@ -6,9 +6,13 @@ from datetime import datetime
 UNITS = ((1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB"))
 
 
-def capitalized(sentence: str) -> str:
-    """Return the sentence with a capital first letter, unless it begins with a name like pve3 or provd."""
-    is_name = sentence.startswith("provd") or any(letter.isdigit() for letter in sentence.partition(" ")[0])
+def capitalized(sentence: str, names: Collection[str] = ()) -> str:
+    """Return the sentence with a capital first letter, unless it begins with a name like pve3 or provd.
+
+    A name without a digit is only recognized if it is among `names`.
+    """
+    word = sentence.partition(" ")[0].removesuffix("'s").rstrip(":,.")
+    is_name = word.startswith("provd") or word in names or any(letter.isdigit() for letter in word)
     return sentence if is_name else sentence[:1].upper() + sentence[1:]
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from datetime import datetime
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.hosts import Host
@@ -94,7 +94,7 @@ def status_line(facts: StatusFacts) -> StatusLine:
 def _hint_while_running(facts: StatusFacts, running: Operation) -> str:
     """Return the hint for a running operation: why it is paused, what it does, or a password request."""
     if running.paused:
-        return f"It is paused: {running.paused}. Continue or cancel it on its page."
+        return f"It is paused: {running.paused}. Resume or cancel it on its page."
     unchanged = TRAITS[running.kind].running if facts.host.state in SETTLED else ""
     asks = f"Enter the cluster's root password on the page of {running.noun} {running.id}."
     return " ".join(filter(None, [unchanged, asks if facts.lacks_password else ""]))
@@ -107,9 +107,9 @@ def _failed_status(facts: StatusFacts) -> StatusLine:
         ended = next((past for past in facts.past if past.id == facts.way_back.operation_id), ended)
         ahead = "Its old system is not back yet: see the unfinished steps."
         if facts.way_back.is_back:
-            ahead = "Its old system is back. Press “Continue” to keep it, or Rebuild to try again."
+            ahead = "Its old system is back. Mark it as ready to keep it, or press Rebuild to try again."
     elif facts.host.retry_until is not None:
-        ahead = "“Continue” joins the installed system without reinstalling it."
+        ahead = "“Finish the setup” joins the installed system without reinstalling it."
     elif ended is not None and ended.kind is Kind.ADD and facts.has_joined:
         ahead = f"It has joined the cluster. {MARK_AS_READY}"
     elif ended is not None and ended.kind is Kind.ADD:
@@ -151,7 +151,8 @@ def _last_failure(operation: Operation | None) -> str:
     """Return a line about a failed or cancelled attempt that changed nothing. Empty if there was none."""
     if operation is None or operation.outcome is Outcome.DONE:
         return ""
-    end = ending(operation.outcome, operation.detail)
+    # The evidence describes the host at that time. Its page shows what is still unfinished.
+    end = ending(operation.outcome, str(evolve(operation.reason, evidence=())))
     return f"Last attempt: {operation.noun} {operation.id} {end}"
 
 

@@ -127,7 +127,7 @@ def test_a_failed_join_is_retried(lab: Homelab, page: Page) -> None:
         lab.power_on(machine)
         assert lab.until_over(operation)["outcome"] == "failed"
         expect(word(page.locator("#status"), "failed")).to_be_visible()
-        retry = page.get_by_role("button", name="Continue")
+        retry = page.get_by_role("button", name="Finish the setup")
         expect(retry).to_be_visible()
         compare(page)
     lab.world.set_faults(corosync_fails=False)
@@ -164,7 +164,7 @@ def test_a_profile_is_applied_again(trusted: Homelab, visit: Visit) -> None:
     expect(word(page.locator("#outcome"), "done")).to_be_visible()
     compare(page)
     expect(page.get_by_role("region", name="Steps")).to_contain_text("no-such-package")
-    page.get_by_role("button", name="Continue").click()
+    page.get_by_role("button", name="Finish this step").click()
     page.wait_for_url("**/ops/3")
     expect(word(page.locator("#outcome"), "failed")).to_be_visible()
     compare(page)

@@ -21,13 +21,13 @@ def test_paused_operations_are_resumed_or_cancelled(lab: Homelab, page: Page) ->
     open_page(page, "/")
     with never_loaded_again(page):
         expect(page.get_by_role("heading", name="3 operations are paused")).to_be_visible()
-        page.get_by_role("button", name="Continue installation of nuc1").click()
+        page.get_by_role("button", name=re.compile("Resume and erase ?: installation of nuc1")).click()
         expect(page.get_by_role("heading", name="2 operations are paused")).to_be_visible()
         page.get_by_role("button", name="Cancel installation of nuc2").click()
         expect(page.get_by_role("heading", name="1 operation is paused")).to_be_visible()
         expect(tile(page, hosts[0])).not_to_contain_text("Paused")
     open_page(page, f"/ops/{operations[2]['id']}")
-    page.get_by_role("button", name="Continue").click()
+    page.get_by_role("button", name="Resume and erase").click()
     expect(page.get_by_role("heading", name="Paused")).to_have_count(0)
     assert lab.call("GET", f"/api/hosts/{hosts[2]['id']}")["armed_until"]
 

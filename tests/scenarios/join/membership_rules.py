@@ -17,7 +17,7 @@ from scenarios.join.membership_plan import Play, turns
 HASTE = 5.0
 """Seconds between provd's check of the cluster and its change, on a busy machine."""
 
-WAY_ON = re.compile(r"`[^`]+`|\b(proxmox|credentials|deadlines|ssh)\.\w+|“Continue”|\brebuild\b")
+WAY_ON = re.compile(r"`[^`]+`|\b(proxmox|credentials|deadlines|ssh)\.\w+|“Finish the setup”|\brebuild\b")
 
 
 def check(play: Play) -> None:

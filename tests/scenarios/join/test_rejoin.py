@@ -25,7 +25,7 @@ async def failed_join(world: World) -> tuple[Machine, Json]:
         await world.time_out_join(operation)
     over = await world.until_over(operation)
     assert over["outcome"] == "failed", await world.messages(over)
-    assert "“Continue”" in over["detail"]
+    assert "“Finish the setup”" in over["detail"]
     assert not alone or "seen last: waiting for quorum" in over["detail"]
     return machine, await world.host({"id": over["host_id"]})
 

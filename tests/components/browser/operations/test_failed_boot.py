@@ -38,6 +38,6 @@ def test_a_node_is_rehearsed_and_comes_back_from_a_failed_boot(tmp_path, visit, 
         lab.call("POST", f"/api/operations/{operation['id']}/cancel")
         expect(page.locator("#leftovers")).to_contain_text("The old system is back", timeout=SLOW)
         screenshots.observe(page, "old-system-back")
-        page.get_by_role("button", name="Continue", exact=True).click()
+        page.get_by_role("button", name="Mark as ready").click()
         lab.until(host, "ready")
         assert machine.wipes() == 0

@@ -103,7 +103,7 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
             ),
             4,
             "cancelled by me",
-            "“Continue”",
+            "“Finish the setup”",
         ),
         (
             StatusFacts(host=a_host(State.READY), past=(an_operation(5, Kind.DECOMMISSION, None), BUILT)),

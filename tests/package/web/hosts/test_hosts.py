@@ -272,7 +272,7 @@ async def test_paused_operations_are_listed_with_their_effect(parts: Parts) -> N
     assert 'id="paused"' not in await html(parts, "/")
     await parts.operations.pause("the database is old")
     text = Page(await html(parts, "/")).text
-    assert "2 operations are paused: continue or cancel The database is old." in text
+    assert "2 operations are paused: resume or cancel The database is old." in text
     assert text.count("its disk will be erased") == 1
     page = Page(await html(parts, "/"))
     assert page.by_id("paused-1")

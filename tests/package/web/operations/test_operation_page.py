@@ -529,7 +529,7 @@ async def test_a_paused_removal_warns_if_it_erases(parts, erases):
         operations.pause_active(change.db, "the clock jumped")
 
     await parts.app_state.change(begin)
-    assert ("If you continue, all data" in await html(parts, "/ops/1")) == erases
+    assert ("If you resume, all data" in await html(parts, "/ops/1")) == erases
 
 
 async def test_a_pinned_snapshot_can_be_downloaded_and_is_named_before_a_rebuild(parts):
