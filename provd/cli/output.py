@@ -15,6 +15,7 @@ from click.shell_completion import CompletionItem
 from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.errors import WrongUse
+from provd.domain.text.channels import Channel, in_words_of
 from provd.domain.text.labels import check_words
 from provd.domain.text.wording import duration
 from provd.system import clock
@@ -237,8 +238,9 @@ def check_lines(checks: Sequence[views.CheckView], width: int) -> Iterator[str]:
 def wrapped_text(text: str, width: int, indent: str) -> str:
     """Wrap text to `width`, with `indent` before each line after the first.
 
-    Text in backticks stays on one line, so that it can be copied.
+    Text in backticks stays on one line, so that it can be copied. Options are named by their flags.
     """
+    text = in_words_of(Channel.COMMAND, text)
     glued = re.sub("`[^`]*`", lambda code: code[0].replace(" ", "\0"), text)
     lines = textwrap.wrap(glued, max(width, 30), break_long_words=False, break_on_hyphens=False)
     return f"\n{indent}".join(lines).replace("\0", " ")

@@ -163,5 +163,5 @@ def _of_foreign_iso(installer_url: str | None, request: RehearsalRequest) -> Ite
             f"provd has not prepared the ISO at {installer_url}. If that has its own answer file, or asks "
             "another server, it erases the machine.",
             advice="Import the ISO, and remove `proxmox.installer_url`. Or confirm that it only asks this "
-            "provd: with `--force`, or with `trust_installer` in the API.",
+            'provd: with `--force`, or with `"trust_installer": true` in the API.',
         )

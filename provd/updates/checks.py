@@ -18,6 +18,7 @@ from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.hosts import HostId
 from provd.domain.operations import Guests
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.text.channels import use_option
 from provd.domain.text.wording import duration
 from provd.domain.updates.packages import UpdatePreview, Updates
 from provd.host_os.apt.checks import apt_advice, check_updates
@@ -31,7 +32,10 @@ from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.updates.pending import PendingUpdates
 
-WITHOUT_RESTART = "Or install the updates without a reboot (`--no-restart`)."
+_NO_RESTART = use_option(
+    "--no-restart", '"restart_hosts": false', "Reboot if the updates need it", clears=True
+)
+WITHOUT_RESTART = f"To install the updates without a reboot instead, {_NO_RESTART}."
 
 
 @frozen(kw_only=True)

@@ -19,6 +19,7 @@ from provd.admin.settings import keys, sealing
 from provd.baremetal.images.files import ImageFiles
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import NeedsAnswer
+from provd.domain.text.channels import use_option
 from provd.domain.text.secrets import Secret
 from provd.domain.text.wording import counted, listed
 from provd.proxmox.access import ClusterAccess
@@ -66,10 +67,11 @@ class UnpackedBackup:
         with open_store(self.unpacked / DATABASE) as store:
             store.check()
             if not replace and (own := list(self._own_state(store.read(hosts.hostnames)))):
+                agree = use_option("--replace", '"replace": true', "Replace what this provd has")
                 raise NeedsAnswer(
                     f"this provd has {listed(own)}, which the backup would replace.",
                     "replace",
-                    ["To agree, pass --replace, or replace in the API"],
+                    [f"To agree, {agree}"],
                 )
             access = ClusterAccess(
                 present.config, present.server_types, present.access.from_files, store, seal

@@ -68,7 +68,9 @@ def join(
         print_json(report)
     if report["verdict"] == "blocked" and not (force and report["overridable"]):
         advice = " To add it anyway, use --force." if report["overridable"] else ""
-        raise Blocked(report["message"] + advice + to_go_on(missing_options(report, body)), report["checks"])
+        raise Blocked(
+            report["message"] + (to_go_on(missing_options(report, body)) or advice), report["checks"]
+        )
     print_findings([report], verbose)
     if dry_run:
         click.echo(f"{report['plan']}\n{report['message']}", err=True)

@@ -259,7 +259,7 @@ def _is_possible(report: views.PreflightView, body: Json, *, force: bool, yes: b
 
 
 def _refuse(client: Client, path: str, report: views.PreflightView, body: Json) -> NoReturn:
-    """Raise `Blocked`, with all options that the rebuild lacks."""
+    """Raise `Blocked`, with all options that the rebuild lacks. Only without any does it name `--force`."""
     must_migrate = bool(report["guests"] and report.get("can_move_guests")) and not report["drain"]
     must_migrate &= body["drain"] is None and any(
         (check["name"], check["result"]) == ("guests", "blocked") for check in report["checks"]
@@ -280,7 +280,7 @@ def _refuse(client: Client, path: str, report: views.PreflightView, body: Json) 
     can_force = report["overridable"] and not _lacks_restarts(report, body)
     advice = " To rebuild it anyway, use --force." if can_force else ""
     options += missing_options(report, body)
-    raise Blocked(report["message"] + advice + to_go_on(options), report["checks"])
+    raise Blocked(report["message"] + (to_go_on(options) or advice), report["checks"])
 
 
 def lacks_password(report: views.PreflightView) -> bool:

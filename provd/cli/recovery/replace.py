@@ -211,7 +211,9 @@ def show_replacement(
     if is_blocked:
         command = f"`provd host replace {report['hostname']} --force`"
         advice = f" To replace it anyway, use {command}." if report["overridable"] else ""
-        raise Blocked(report["message"] + advice + to_go_on(missing_options(report, body)), report["checks"])
+        raise Blocked(
+            report["message"] + (to_go_on(missing_options(report, body)) or advice), report["checks"]
+        )
     print_findings([report], verbose)
     plan = _plan(report, body) if with_plan else {}
     print_summary(

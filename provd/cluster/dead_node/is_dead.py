@@ -5,6 +5,7 @@ from provd.domain.baremetal.power import PowerState
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.cluster import Node
 from provd.domain.recovery.forecast.words import forecast_hint
+from provd.domain.text.channels import use_option
 
 OLD_SYSTEM = "old system"
 
@@ -29,12 +30,14 @@ def is_dead(
     if life.power is PowerState.OFF:
         return ok(OLD_SYSTEM, f"{life.driver} reports that {name} is off.")
     if not declared_off:
+        confirm = use_option(
+            "--old-system-is-off", '"old_system_is_off": true', f"{name} is off, and stays off"
+        )
         return impossible(
             OLD_SYSTEM,
             f"{name} is offline, but it may still run guests and write to shared storage.",
             f"{life.driver} reports that it is on" if life.driver else "no power driver reports its state",
-            "Switch it off or take its old system disk out. Then confirm that: with the check box, with "
-            "`--old-system-is-off`, or with `old_system_is_off` in the API.",
+            f"Switch it off or take its old system disk out. Then {confirm}.",
         )
     if life.power is PowerState.ON and other_machine:
         advice = "Switch it off. Override this check only if that driver now controls the new machine."

@@ -10,6 +10,7 @@ from provd.cluster.ok_to_stop.replication import jobs_of
 from provd.domain.checks import Check, blocked, impossible, waiting, warning
 from provd.domain.cluster.cluster import Guest
 from provd.domain.failures import NoAnswer
+from provd.domain.text.channels import use_option
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed, size
 from provd.proxmox.read.backups import why_id_is_refused
@@ -140,7 +141,9 @@ def _no_storage(plan: BackupPlan) -> tuple[str, str]:
         details = "".join(f" {name}: {why}." for name, why in reasons.items())
         message = f"No storage can take the backups.{details}"
     if plan.choices:
-        return message, f"Choose another storage, like `--backup-storage {next(iter(plan.choices))}`."
+        other = next(iter(plan.choices))
+        choose = use_option(f"--backup-storage {other}", f'"backup_storage": "{other}"')
+        return message, f"To choose another storage, like {other}, {choose}."
     return message, "In Proxmox VE, add a storage for backups on another machine, a data disk or a USB disk."
 
 

@@ -18,6 +18,7 @@ from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption, recovery_of
 from provd.domain.hosts import Host
 from provd.domain.recovery.last_node import Revival
+from provd.domain.text.channels import use_option
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration, listed
 from provd.host_os.config_backup.etc_pve.prepare import CLUSTER_ID, HA, REPLICATION, STORAGE, ClusterFiles
@@ -184,13 +185,15 @@ def check_others_off(last: LastNode, name: str, *, is_confirmed: bool) -> Check:
         danger = (
             f" If {listed(others)} still ran, two clusters would write to the same disks." if others else ""
         )
+        confirm = use_option(
+            "--all-nodes-are-off", '"all_nodes_are_off": true', "All old nodes are off, and stay off"
+        )
         return impossible(
             NAME,
             f"No node of {cluster} answers, so {name} would come back as its only node.{danger}"
             if cluster
             else f"{name} does not answer, so it would come back with its saved configuration.",
-            advice="Make sure that all old nodes are off, and stay off. Then confirm that: in the dialog, "
-            "with `--all-nodes-are-off`, or with `all_nodes_are_off` in the API.",
+            advice=f"Make sure that all old nodes are off, and stay off. Then {confirm}.",
         )
     if last.powered:
         advice = "Switch it off. Override this check only if it has no old system any more."

@@ -14,22 +14,30 @@ from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.operations import Guests
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.text.channels import use_option
 from provd.domain.text.wording import counted, listed
 from provd.proxmox.read.cluster.fencing import Fencing
 
-MOVE_FIRST = "Select “Migrate its guests” (`--migrate-guests`)."
+_MIGRATE = use_option("--migrate-guests", '"drain": true', "Migrate them away and back")
+_RESTART = use_option(
+    "--restart-guests", '"restart_guests": true', "Guests that cannot migrate live may restart"
+)
+_SHUT_DOWN = use_option(
+    "--shut-down-guests", '"shut_down_guests": true', "Guests that cannot migrate at all may be shut down"
+)
+USE_BACKUPS = use_option(
+    "--back-up-guests", '"back_up_guests": true', "Guests that cannot migrate go through a backup"
+)
+MOVE_FIRST = f"To keep the guests, {_MIGRATE}."
 MOVE_BY_HAND = "Migrate them to other nodes first, or run `provd cluster connect` so that provd can."
 ALLOW_RESTART = (
-    "Select “Guests that cannot migrate live may restart” (`--restart-guests`): provd shuts them down "
-    "cleanly, migrates them and starts them. Or migrate them yourself first."
+    f"To allow that, {_RESTART}: provd shuts them down cleanly, migrates them and starts them. "
+    "Or migrate them yourself first."
 )
-SHUT_DOWN = (
-    "To turn them off meanwhile, select “Guests that cannot migrate at all may be shut down” "
-    "(`--shut-down-guests`). provd starts them again."
-)
+SHUT_DOWN = f"To turn them off meanwhile, {_SHUT_DOWN}. provd starts them again."
 BACK_UP = (
-    "Select “Guests that cannot migrate go through a backup” (`--back-up-guests`): provd shuts them down, "
-    "backs up what is erased, and brings them back. A rollout cannot, so rebuild this node by itself."
+    f"To keep those that cannot migrate, {USE_BACKUPS}: provd shuts them down, backs up what is erased, "
+    "and brings them back. A rollout cannot, so rebuild this node by itself."
 )
 NO_TARGET = "Start another node, or end its HA maintenance. Replace a node that is dead."
 UNTIE = (

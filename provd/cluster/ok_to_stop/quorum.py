@@ -3,6 +3,7 @@
 from collections.abc import Collection
 
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
+from provd.cluster.ok_to_stop.guests import USE_BACKUPS
 from provd.cluster.ok_to_stop.replies import Votes
 from provd.cluster.ok_to_stop.voters import DependentVotes, dependent_votes
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
@@ -123,8 +124,7 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
                 "quorum",
                 f"{name} is the only node of its cluster, so it can only come back from backups.",
                 votes,
-                "Select “Guests that cannot migrate go through a backup” (`--back-up-guests`). provd also "
-                "saves and restores the cluster's configuration.",
+                f"To allow that, {USE_BACKUPS}. provd also saves and restores the cluster's configuration.",
             )
         case Quorum.LAST_NODE:
             advice = (

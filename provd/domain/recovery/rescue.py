@@ -9,6 +9,7 @@ from attrs import field, frozen
 from provd.domain.checks import Check
 from provd.domain.guests.data_sources import Source
 from provd.domain.guests.guest_orders import ACTION_FOR, GuestOrder, GuestOrders
+from provd.domain.text.channels import use_option
 from provd.domain.text.wording import guest_label
 
 
@@ -147,7 +148,8 @@ class PlannedGuest:
             return f"{self.message} {self.advice}"
         losses = " and ".join(f"{loss.key} ({loss.reason})" for loss in real_losses(self.losses))
         cause = f"It would come without {losses}." if losses else "Its server would come with losses."
-        return f"{cause} Accept that in the dialog, with `--accept-missing`, or with `without` in the API."
+        accept = use_option("--accept-missing", '"without"')
+        return f"{cause} To accept that, {accept}."
 
 
 @frozen(kw_only=True)

@@ -31,6 +31,7 @@ from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.network import Management, interfaces_file
 from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.profile import NO_PROFILE, Profile
+from provd.domain.text.channels import use_option
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore import network, software
@@ -348,8 +349,10 @@ class RebuildFacts(StopFacts):
         """Return the check for an untested `part`: blocked, or a warning once the operator accepts it."""
         if part in self.choices.accept_untested:
             return evolve(warning(part.value, message, evidence), needs_consent=True)
-        advice = (
-            "Have a backup, and read `provd manual cluster-types`. Then accept the risk: in the dialog, with "
-            f"`--accept-untested {part}`, or with `accept_untested` in the API."
-        )
+        advice = f"Have a backup, and read `provd manual cluster-types`. To accept the risk, {accept(part)}."
         return evolve(blocked(part.value, message, evidence, advice), needs_consent=True)
+
+
+def accept(part: Untested) -> str:
+    """Return the clause that tells the owner how to accept an untested part."""
+    return use_option(f"--accept-untested {part}", f'"accept_untested": ["{part}"]')

@@ -10,8 +10,9 @@ from provd.domain.checks import Check, Result, most_urgent_first
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId
+from provd.domain.text.channels import Channel, in_words_of
 from provd.domain.text.labels import check_words
-from provd.domain.text.wording import counted
+from provd.domain.text.wording import counted, listed
 from provd.domain.updates.packages import UpdatePreview
 from provd.provisioning.manual_install.checks import check_target
 from provd.provisioning.manual_install.sheet.offer import with_usb_stick
@@ -224,25 +225,38 @@ class PreflightReport:
         )
         evolve(self, checks=tuple(remaining)).raise_if_blocked()
 
-    def raise_if_blocked(self, *, forced: bool = False, override: str = "") -> None:
+    def raise_if_blocked(self, *, forced: bool = False, override: str = "", then: str = "") -> None:
         """Raise `BlockedByChecks` if a check blocks; with `forced`, only if it cannot be overridden.
 
-        `override` is a sentence that says how to override the others.
+        `override` is the JSON field with which a request overrides the others. `then` ends the message.
         """
         if checks := self.final_blockers if forced else self.blockers:
             reasons = " ".join(f"{check.name}: {check.message}" for check in checks)
-            advice = f" {override}" if override and self.overridable else ""
-            raise BlockedByChecks(
-                f"{self.hostname} cannot be {self.participle} now. {reasons}{advice}", checks
-            )
+            message = f"{self.hostname} cannot be {self.participle} now. {reasons} {then}".rstrip()
+            raise BlockedByChecks(message, checks, override if self.overridable else "")
 
 
 class BlockedByChecks(Conflict):
-    """Nothing was started because of these `checks`."""
+    """Nothing was started because of these `checks`. `override` is the JSON field that overrides them."""
 
-    def __init__(self, message: str, checks: Sequence[Check]) -> None:
+    def __init__(self, message: str, checks: Sequence[Check], override: str = "") -> None:
         super().__init__(message)
         self.checks = checks
+        self.override = override
+
+    def with_advice(self, channel: Channel) -> str:
+        """Return the message, then the advice of the checks, and last the override with what it discards.
+
+        Commands and pages offer the override themselves, and commands print the advice with the checks.
+        """
+        sentences = [str(self)]
+        if channel is not Channel.COMMAND:
+            sentences += dict.fromkeys(check.advice for check in self.checks if check.advice)
+        if channel is Channel.API and self.override:
+            sentences.append(f"To override the checks instead, send `{self.override}`.")
+            if guests := dict.fromkeys(guest.label for check in self.checks for guest in check.guests):
+                sentences.append(f"That discards {listed(list(guests), 20)}.")
+        return in_words_of(channel, " ".join(sentences))
 
 
 def run_checks(facts: RebuildFacts) -> PreflightReport:

@@ -156,7 +156,8 @@ class RebuildStarter:
         unseen = _has_unseen_blocker(request, report)
         report.raise_if_blocked(
             forced=request.force is not None and not unseen,
-            override="Check again." if unseen else f"To rebuild it anyway, set force to {host.hostname!r}.",
+            override="" if unseen else f'"force": "{host.hostname}"',
+            then="Check again." if unseen else "",
         )
         if rollout_node is not None:
             _require_archive(facts, rollout_node)

@@ -84,7 +84,7 @@ class WipeStarter:
         host = self.app_state.host(host_id)
         _check_name(host.hostname, request.hostname)
         report, disks = await self.check(host_id, request.cluster_password)
-        report.raise_if_blocked(forced=request.force, override="To erase it anyway, set force to true.")
+        report.raise_if_blocked(forced=request.force, override='"force": true')
         chosen = choose(disks, {disk.key for disk in disks} if request.disks is None else request.disks)
         return await self.operations.start(host_id, Kind.WIPE, by, WipeOptions(disks=chosen))
 

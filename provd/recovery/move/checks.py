@@ -7,6 +7,7 @@ from provd.cluster.ok_to_stop import conditions
 from provd.domain.checks import Check, Result, impossible, ok, warning
 from provd.domain.recovery.move import Move
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.text.channels import use_option
 from provd.domain.text.wording import listed
 from provd.provisioning.preflight.checks import (
     ceph,
@@ -89,8 +90,10 @@ def _left_behind(check: Check, *, is_accepted: bool) -> Check:
     check = evolve(check, message=f"Without the old disk: {check.message}")
     if is_accepted or not check.blocks:
         return evolve(check, result=Result.WARNING)
-    option = "Or select “Data that provd cannot take along stays on the old disk” (`--leave-behind`)."
-    return evolve(check, advice=f"{check.advice} {option}")
+    leave = use_option(
+        "--leave-behind", '"leave_behind": true', "Data that provd cannot take along stays on the old disk"
+    )
+    return evolve(check, advice=f"{check.advice} Or {leave}.")
 
 
 def run_move_checks(

@@ -24,6 +24,7 @@ from provd.domain.failures import NoPlan
 from provd.domain.recovery.forecast.words import forecast_hint
 from provd.domain.recovery.move import prepare_again
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.text.channels import use_option
 from provd.domain.text.wording import capitalized, duration, listed
 from provd.host_os.restore import network
 from provd.provisioning.preflight.checks import installation, reachability
@@ -154,10 +155,8 @@ def has_quorum(name: str, cluster: Cluster, *, may_lower: bool) -> Check:
     )
     if may_lower:
         return warning(QUORUM, message, votes, f"Make sure that {name} stays off.")
-    advice = (
-        "Allow it: in the dialog, with `--lower-expected-votes`, or with `lower_expected_votes` in the API."
-    )
-    return impossible(QUORUM, message, votes, advice)
+    allow = use_option("--lower-expected-votes", '"lower_expected_votes": true', "Lower the expected votes")
+    return impossible(QUORUM, message, votes, f"To allow it, {allow}.")
 
 
 def _missing(name: str, cluster: Cluster) -> str:
@@ -220,6 +219,10 @@ def new_key(facts: ReplacementFacts) -> Check | None:
     return ok("corosync key", "All nodes get a new corosync key, so that the old system stays out.")
 
 
+def _choose_backup(backup_id: int | str) -> str:
+    return use_option(f"--saved-settings {backup_id}", f'"snapshot": {backup_id}')
+
+
 def configuration_backup(facts: ReplacementFacts) -> Check:
     """Check the configuration backup that the node gets back.
 
@@ -241,7 +244,7 @@ def configuration_backup(facts: ReplacementFacts) -> Check:
         return warning(
             "snapshot",
             message,
-            advice="To get all that it had before, choose older ones with `--saved-settings`.",
+            advice=f"To get all that it had before from an older backup, {_choose_backup('ID')}.",
         )
     if facts.unread:
         message = f"{gets} They are the newest readable ones: {facts.unread}."
@@ -249,7 +252,7 @@ def configuration_backup(facts: ReplacementFacts) -> Check:
     if facts.config_backup.lost:
         message = f"{gets} They lack essential files of those before: {listed(facts.config_backup.lost)}."
         return warning(
-            "snapshot", message, advice="To get them back, choose older ones with `--saved-settings`."
+            "snapshot", message, advice=f"To get them back from an older backup, {_choose_backup('ID')}."
         )
     if (
         (newest := facts.newest)
@@ -262,7 +265,7 @@ def configuration_backup(facts: ReplacementFacts) -> Check:
         return warning(
             "snapshot",
             message,
-            advice=f"To get its later changes, choose those with `--saved-settings {newest.id}`.",
+            advice=f"To get its later changes, {_choose_backup(newest.id)}.",
         )
     if unconfirmed >= OUTDATED_AFTER:
         return warning(
@@ -349,8 +352,8 @@ def disks(facts: ReplacementFacts) -> Check | None:
         return None
     if not named and not selection.expects_list:
         message = "provd cannot inspect the machine, so it could erase a data disk."
-        command = f"`provd host replace {facts.host.hostname} --disk SERIAL`"
-        return impossible("disks", message, advice=f"{_BY_SERIAL} Use the dialog, or {command}.")
+        name_disk = use_option("--disk SERIAL", '"disks": ["SERIAL"]')
+        return impossible("disks", message, advice=f"{_BY_SERIAL} To do so, {name_disk}.")
     if selection.boots_original and (unfit := unfit_for_original(facts.name, selection, _BY_SERIAL)):
         return unfit
     if not named:

@@ -11,6 +11,7 @@ from provd.domain.guests.copy_time import how_old
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.recovery.move import prepare_again
+from provd.domain.text.channels import use_option
 from provd.domain.text.wording import capitalized, counted, guest_label, listed
 from provd.domain.updates.versions import may_lack_machine
 from provd.host_os.restore.apt.packages import installed
@@ -211,7 +212,8 @@ def _stays_off(facts: ReplacementFacts, found: GuestRecovery) -> tuple[str, str]
     if vmid in plan.could_start and (vmid in plan.chosen or has_its_disks(found)):
         return "needs a server that is not chosen", f"Choose the server of {label} too."
     if vmid in plan.could_start:
-        return "is not chosen", f"Choose {label} in the dialog, or add `--restore-guest {vmid}`."
+        restore = use_option(f"--restore-guest {vmid}", f'"restore_guests": [{vmid}]', f"Restore {label}")
+        return "is not chosen", f"To bring it back, {restore}."
     if found.replica is not None or found.backup is not None:
         verdict = "needs its replica" if found.replica else "has a backup that lacks some of its data"
         return verdict, f"Bring {label} up first, with `provd host rescue {facts.name}`."

@@ -16,6 +16,7 @@ from provd.domain.guests.infrastructure_guests import HOLD_DATA, RoleEvidence
 from provd.domain.guests.recovery_options import RESTORE_BY_HAND, in_older_backups
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.recovery.rescue import BackupChoice, PlannedGuest, RescueRequest, Verdict, real_losses
+from provd.domain.text.channels import use_option
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.recovery.rescue.candidates import Option, is_detour, missing_room
@@ -89,6 +90,11 @@ def undecided(facts: RescueFacts, affected: AffectedGuest, best: RankedSource) -
     return evolve(row, is_undecided=True)
 
 
+def _choice(vmid: int, field: str) -> str:
+    """Return the part of a rescue request that sets `field` for one guest."""
+    return f'"guests": [{{"vmid": {vmid}, {field}}}]'
+
+
 def without_place(facts: RescueFacts, affected: AffectedGuest, place: Placement) -> PlannedGuest:
     """Return the row for a guest that no node can take, with the reason and advice."""
     has_other_source = len(affected.backups) + (affected.guest.replica is not None) > 1
@@ -100,10 +106,11 @@ def without_place(facts: RescueFacts, affected: AffectedGuest, place: Placement)
         f"{'' if is_writable else ', once that has quorum'}. {_AGAIN}"
     )
     if place.needs_overcommit:
-        advice += (
-            " If it really uses much less than its full size, let it overcommit instead: "
-            f"in the dialog, or with `--overcommit {affected.vmid}`."
+        vmid = affected.vmid
+        overcommit = use_option(
+            f"--overcommit {vmid}", _choice(vmid, '"overcommit": true'), f"Let {vmid} overcommit"
         )
+        advice += f" If it really uses much less than its full size, {overcommit} instead."
     message = f"No node can take it: {place.reason}."
     if affected.guest.is_managed_by_ha:
         message += " HA still tries to recover it, even on a node that is too small."
@@ -165,10 +172,12 @@ def placed(
             f"It overcommits: at its full size, {', and '.join(place.shortages)}. "
             "If that runs out, other guests there can crash or lose data."
         )
-    advice = (
-        "To restore that old backup, confirm it in the dialog, add `--accept-old-backup`, or name it in "
-        f"`backup` in the API. For the replica, add `--from-replica {affected.vmid}`."
+    vmid = affected.vmid
+    replica = use_option(
+        f"--from-replica {vmid}", _choice(vmid, '"from_replica": true'), f"Use the replica of {vmid}"
     )
+    backup = use_option("--accept-old-backup", _choice(vmid, '"backup": "VOLUME"'))
+    advice = f"For the replica, {replica}. To restore that old backup, {backup}."
     return evolve(
         _row(affected, verdict, " ".join(notes), advice if option.is_outdated else ""),
         has_outdated_backup=option.is_outdated,

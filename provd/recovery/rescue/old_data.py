@@ -7,6 +7,7 @@ from provd.domain.checks import Check, warning
 from provd.domain.guests.data_sources import Source
 from provd.domain.recovery.paused_replication import RESERVE_PERCENT
 from provd.domain.recovery.rescue import OldData, PlannedGuest, RescueRequest, Verdict
+from provd.domain.text.channels import use_option
 from provd.domain.text.wording import listed, size
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 
@@ -94,10 +95,10 @@ def _costs(node: str, kept: Sequence[OldData]) -> Iterator[Check]:
 def _other_choice(node: str, kept: Sequence[OldData]) -> str:
     sentences = []
     if any(guest.can_discard for guest in kept):
-        sentences.append(
-            "If you do not need that data, discard it in the dialog or with `--discard-old-data`. "
-            "Replication and HA then go on as usual."
+        discard = use_option(
+            "--discard-old-data", '"discard_old_data": true', "Discard what the guests wrote"
         )
+        sentences.append(f"If you do not need that data, {discard}. Replication and HA then go on as usual.")
     if fixed := [guest for guest in kept if not guest.can_discard]:
         sentences.append(
             f"No job can replace the old volumes of {_names(fixed)}. You can delete them when {node} is "

@@ -124,7 +124,7 @@ class Rescues:
         Raises `BlockedByChecks` if a check blocks, and `Conflict` if the plan has nothing to do.
         """
         if blockers := [check for check in plan.checks if check.blocks]:
-            reasons = " ".join(f"{check.message} {check.advice}" for check in blockers)
+            reasons = " ".join(check.message for check in blockers)
             raise BlockedByChecks(f"The guests of {plan.node} cannot be rescued now. {reasons}", blockers)
         behind = [guest for guest in plan.guests if guest.stays_behind]
         if not plan.has_work:

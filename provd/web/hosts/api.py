@@ -35,7 +35,7 @@ from provd.web.hosts.host_views import (
 )
 from provd.web.hosts.machine_questions import MachineView, undecided_machines
 from provd.web.http.endpoints import ROWS, Accepted, Created, Limit, endpoint
-from provd.web.http.errors import problem
+from provd.web.http.errors import problem, request_channel
 from provd.web.http.request_bodies import (
     MachineRequest,
     OptionsRequest,
@@ -301,7 +301,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def blocked(error: BlockedByChecks) -> Response:
         """Respond with status 409 and the blocking checks."""
         checks = [preflight_check_view(check) for check in error.checks]
-        return problem(409, "Blocked by checks", str(error), checks=checks)
+        return problem(409, "Blocked by checks", error.with_advice(request_channel()), checks=checks)
 
     @api.get("/sightings")
     @endpoint

@@ -24,6 +24,7 @@ from provd.domain.errors import (
     Refused,
     StoreError,
 )
+from provd.domain.text.channels import Channel, in_words_of
 from provd.system.rate_limit import RateLimit
 
 log = logging.getLogger("provd.web.http.errors")
@@ -76,6 +77,13 @@ def refusal(status: int, detail: str, **members: object) -> Response:
     return plain(status, detail)
 
 
+def request_channel() -> Channel:
+    """Return who has sent the current request. It only decides the wording of advice."""
+    if request.headers.get("User-Agent") == "provd":
+        return Channel.COMMAND
+    return Channel.PAGE if "Origin" in request.headers else Channel.API
+
+
 def status_of(error: ProvdError) -> int:
     """Return the HTTP status for an error, by its most specific class in `STATUS`."""
     return next(STATUS[kind] for kind in type(error).__mro__ if kind in STATUS)
@@ -102,7 +110,8 @@ def install(app: Quart) -> None:
             members = {"field": error.field, "errors": errors}
         elif isinstance(error, NeedsAnswer):
             members = {"field": error.field, "cause": error.reason.cause}
-        return refusal(status, str(error), **{name: value for name, value in members.items() if value})
+        detail = in_words_of(request_channel(), str(error))
+        return refusal(status, detail, **{name: value for name, value in members.items() if value})
 
     @app.errorhandler(MachineRefused)
     async def machine_refused(error: MachineRefused) -> Response:

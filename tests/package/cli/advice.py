@@ -92,6 +92,8 @@ def _literals(file: str, node: ast.AST) -> Iterator[Text]:
             return
         case ast.Call(func=ast.Name(id="on_page"), args=[_, _, ast.Constant(value=str(command)), *_]):
             yield Text(file, node.lineno, f"`provd host {command} {HOLE}`")
+        case ast.Call(func=ast.Name(id="use_option"), args=[flag, *_]):
+            yield Text(file, node.lineno, f"`{next(_literals(file, flag)).text}`")
     for inner in ast.iter_child_nodes(node):
         yield from _literals(file, inner)
 

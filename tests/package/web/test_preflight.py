@@ -137,7 +137,7 @@ async def test_a_node_with_guests_is_not_rebuilt(lab: World) -> None:
     status, problem = await lab.rebuild(host)
     assert status == 409
     assert "guests" in problem["detail"]
-    assert "force to 'pve3'" in problem["detail"]
+    assert '`"force": "pve3"`. That discards VM 101' in problem["detail"]
     assert [check["name"] for check in problem["checks"]] == ["guests"]
     status, problem = await lab.rebuild(host, force="pve4")
     assert status == 422

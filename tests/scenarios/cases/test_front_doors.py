@@ -56,6 +56,8 @@ async def test_a_script_learns_all_options_at_once_and_gets_the_new_password(tmp
         options = said.partition("To go on, add: ")[2]
         assert status == 3
         assert "discard" not in said.partition("Error")[2]
+        assert "--force" not in said
+        assert "To keep the guests, add `--migrate-guests`." in said
         assert {"--migrate-guests", "--restart-guests"} <= set(options.split())
         status, said = await terminal.run(f"host rebuild pve3 {options} --dry-run")
         assert status == 0

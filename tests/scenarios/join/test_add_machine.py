@@ -247,5 +247,5 @@ async def test_the_advice_leads_a_small_machine_with_an_emmc_to_its_installation
     status, said = await run("host install new --yes")
     assert status == 3
     assert "To install it anyway, use --force." in said
-    assert "set force" not in said
+    assert '"force"' not in said
     assert (await run("host install new --yes --force"))[0] == 0

@@ -10,8 +10,11 @@ from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import CREATE_CLUSTER_FIRST, FIELDS, NOT_IN_CLUSTER, Survey
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoAnswer
+from provd.domain.text.channels import use_option
 from provd.domain.text.wording import listed
 from provd.provisioning.preflight.facts import RebuildFacts
+
+_GIVE_PASSWORD = use_option("--password-file FILE", '"cluster_password": "PASSWORD"')
 
 
 def reached(facts: RebuildFacts) -> Check:
@@ -42,8 +45,8 @@ def reached(facts: RebuildFacts) -> Check:
                 "quorum, guests, HA, replication, Ceph and links were not checked",
                 "Run `provd cluster check`. provd needs the root password or an API token."
                 if facts.credentials.password or facts.credentials.token
-                else "Run `provd cluster connect`. For a single rebuild, you can instead enter the root "
-                "password of the cluster in the dialog, or use `--password-file`.",
+                else "Run `provd cluster connect`. To give the root password of the cluster for a single "
+                f"rebuild instead, {_GIVE_PASSWORD}.",
             )
         case survey:
             pass

@@ -19,7 +19,7 @@ from provd.host_os.restore import software
 from provd.provisioning.manual_install.sheet.offer import usb_stick_advice
 from provd.provisioning.preflight.checks.only_node import routers_shut_down
 from provd.provisioning.preflight.checks.reachability import switch_needs
-from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.facts import RebuildFacts, accept
 
 NEVER_SEEN = "has not reported its hardware yet"
 COSTS_A_REBOOT = "A failed PXE boot costs a reboot."
@@ -203,7 +203,7 @@ def boot_evidence(facts: RebuildFacts) -> Check | None:
         return warning(
             part.value, " ".join(doubts), "you have confirmed for an earlier rebuild that it works"
         )
-    how_to_accept = f"If you know that it works, say so in the dialog or with `--accept-untested {part}`."
+    how_to_accept = f"If you know that it works, {accept(part)} to say so."
     check = facts.untested(part, " ".join(doubts), "")
     return evolve(check, advice=" ".join([*doubts.values(), how_to_accept])) if check.blocks else check
 

@@ -8,6 +8,7 @@ from attrs import evolve
 
 from package.provisioning.preflight.advised_lab import REPLACEMENT, Lab
 from provd.cluster.ok_to_stop.facts import Purpose
+from provd.domain.text.channels import Channel, in_words_of
 from provd.proxmox.read.cluster.fencing import Fencing
 
 OWNER = "The rest is work on hardware, or outside of this operation."
@@ -117,10 +118,10 @@ STEPS = {
     r"`(--migrate-guests)`": option(Purpose.REBUILD),
     r"`(--restart-guests)`": option(Purpose.REBUILD, Purpose.RESTART, Purpose.MAINTENANCE),
     r"`(--shut-down-guests)`": option(Purpose.RESTART),
-    r"`(--old-system-is-off|--lower-expected-votes)`, or with `\w+`": option(REPLACEMENT),
+    r"`(--old-system-is-off|--lower-expected-votes)`": option(REPLACEMENT),
     r"without erasing its disks": lambda lab, _: evolve(lab, options=lab.options - {"--wipe"}),
     r"`provd host move pve3`": lambda lab, _: lab.is_up("pve3") and OWNER,
-    r"`(--back-up-guests)`\). provd also saves": lambda lab, _: len(lab.cluster.nodes) == 1 and OWNER,
+    r"`(--back-up-guests)`. provd also saves": lambda lab, _: len(lab.cluster.nodes) == 1 and OWNER,
     r"`provd recovery check pve3`": lambda _lab, _: False,  # It only informs.
     r"Rebuild it instead": lambda lab, _: evolve(lab, purpose=Purpose.REBUILD),
     r"is dead, replace it|replace a dead one|Replace a node that is dead": replace,
@@ -157,9 +158,9 @@ STEPS = {
 
 
 def next_labs(lab, check):
-    unknown = check.advice
+    unknown = advice = in_words_of(Channel.COMMAND, check.advice)
     for pattern, step in STEPS.items():
-        for said in re.finditer(pattern, check.advice):
+        for said in re.finditer(pattern, advice):
             unknown = unknown.replace(said[0], "")
             if after := step(lab, said):
                 yield after

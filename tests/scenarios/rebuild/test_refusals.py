@@ -1,0 +1,27 @@
+"""Whoever follows the first advice of a refusal loses nothing."""
+
+import json
+import re
+
+from scenarios.rebuild.failed_boots import HOST, node_of, observe
+
+
+async def test_a_script_that_sends_the_first_advised_field_keeps_all_guests(tmp_path):
+    async with node_of(tmp_path, 3) as node:
+        world = node.world
+        body = {}
+        while (response := await world.client.post(f"{HOST}/rebuild", json=body)).status_code == 409:
+            detail = response.json()["detail"]
+            assert not re.search("`--|“", detail)
+            advised = json.loads("{" + re.findall("send `(.*?)`", detail)[0] + "}")
+            assert not advised.keys() & {"force", *body}, detail
+            body |= advised
+        assert body["drain"] is True
+        over = await world.until_over(response.raise_for_status().json())
+        assert over["outcome"] == "done", over["detail"]
+        after = observe(world, node.machine)
+        assert after["erasures"] == 1
+        assert after["data"] == node.before["data"]
+        assert {vmid: guest[:2] for vmid, guest in after["guests"].items()} == {
+            vmid: guest[:2] for vmid, guest in node.before["guests"].items()
+        }
