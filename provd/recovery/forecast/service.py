@@ -106,6 +106,13 @@ class Forecasts:
                 past.add(forecast.node)
         return [gap for gap in gaps_of(current) if gap.name == "unchecked" or not past.issuperset(gap.nodes)]
 
+    def has_other_guests(self, last: NodeForecast) -> bool:
+        """Whether guests have come to a node or moved away since its last forecast."""
+        nodes = self.app_state.store.read_cached(homes)
+        name = last.node.lower()
+        own = (guest.vmid for guest in guests_in([last]) if guest.node == last.node)
+        return any(nodes.get(vmid, name) != name for vmid in own) or bool(self._arrived_guests(last))
+
     def marks(self) -> Sequence[Mark]:
         """Return the marks with which the owner has declared guests or volumes expendable."""
         return self.app_state.store.read_cached(forecasts.record).marks
@@ -194,13 +201,17 @@ class Forecasts:
         offline = (report for report in nodes.values() if report.health.status is Status.OFFLINE)
         if gone := [report.name for report in offline if (report.reading.away_since or last.at) > last.at]:
             return f"{listed(gone)} went offline after the last check"
+        new = self._arrived_guests(last)
+        return f"{listed(new)} came there after the last check" if new else ""
+
+    def _arrived_guests(self, last: NodeForecast) -> list[str]:
+        """Return the labels of the guests that have come to a node since its last forecast."""
         read = self.app_state.store.read_cached
         name = last.node.lower()
         before = read(forecasts.record).homes
         seen = {guest.vmid for guest in guests_in([last]) if guest.node == last.node}
         present = (guest for guest in read(known_guests.everyone) if guest.node.lower() == name)
-        new = [guest.label for guest in present if before.get(guest.vmid) != name and guest.vmid not in seen]
-        return f"{listed(new)} came there after the last check" if new else ""
+        return [guest.label for guest in present if before.get(guest.vmid) != name and guest.vmid not in seen]
 
     async def _attempt(self, _subject: str = "") -> str:
         """Run the forecast, one run at a time, and return its error or an empty string.

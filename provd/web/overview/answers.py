@@ -16,6 +16,8 @@ from provd.web.overview.guests import GuestState, NodeGuests
 from provd.web.updates.pending import Pending
 from provd.web.updates.schedule import ScheduleStatus
 
+_OUT_OF_REACH = (GuestState.DOWN, GuestState.UNKNOWN)
+
 
 class Tone(StrEnum):
     """How good or bad an answer is, which sets its color."""
@@ -94,41 +96,34 @@ def _schedule_text(status: ScheduleStatus) -> str:
 def recovery_summary(forecasts: Sequence[NodeForecast], guests: Collection[NodeGuests]) -> StatusTile:
     """Summarize how many guests would come back if their node died, according to the forecasts.
 
-    A guest only counts as coming back if the node that has it now has a result for it. One that is out of
-    date counts too, but then the answer gives its age, and is never good.
+    There is no number while a guest has no result on the node that has it now, because it would count as
+    lost. A result that is only out of date counts, but then the answer gives its age, and is never good.
     """
-    current = [forecast for forecast in forecasts if not forecast.problem]
     known = [forecast for forecast in forecasts if forecast.scenarios]
-    detail = capitalized(words.overall(forecasts)) if forecasts else ""
+    detail = capitalized(words.overall(forecasts, now())) if forecasts else ""
     if not known:
         return StatusTile(Tone.UNKNOWN, "Unknown", detail)
+    is_at_risk = bool(words.at_risk(known))
+    risk = f"; {words.overall([evolve(last, problem='') for last in known], now())}" if is_at_risk else ""
     if stale := [forecast.at for forecast in known if forecast.problem]:
-        risky = words.overall([evolve(forecast, problem="") for forecast in known])
-        risk = f"; {risky}" if words.at_risk(known) else ""
         detail = f"Out of date: checked {age(min(stale), now())} ago{risk}"
-    outcomes = words.worst_outcomes([scenario for forecast in known for scenario in forecast.scenarios])
-    seen = {
-        (guest.vmid, guest.node.lower())
-        for forecast in known
-        for scenario in forecast.scenarios
-        for guest in scenario.guests
-    }
-    present = [(chip.vmid, node.node) for node in guests for chip in node.chips if not chip.moved_to]
-    counts = Counter(outcomes[guest[0]] if guest in seen else None for guest in present)
-    if words.at_risk(forecasts):
+    scenarios = [scenario for forecast in known for scenario in forecast.scenarios]
+    seen = {(guest.vmid, guest.node.lower()) for scenario in scenarios for guest in scenario.guests}
+    present = [(chip, node.node) for node in guests for chip in node.chips if not chip.moved_to]
+    unchecked = [(chip, node) for chip, node in present if (chip.vmid, node) not in seen]
+    if is_at_risk:
         tone = Tone.WARNING
-    elif len(current) < len(forecasts):
-        tone = Tone.UNKNOWN
-    elif counts[None]:
-        tone = Tone.UNKNOWN
-        detail = "Guests have changed since the last check"
     else:
-        tone = Tone.GOOD
+        tone = Tone.UNKNOWN if unchecked or any(forecast.problem for forecast in forecasts) else Tone.GOOD
+    if unchecked:
+        # The next run may not cover a node that has never had a result, or that is out of reach.
+        covered = {forecast.node.lower() for forecast in known}
+        if all(node in covered and chip.state not in _OUT_OF_REACH for chip, node in unchecked):
+            return StatusTile(tone, "Checking…", f"Guests have moved or are new{risk}")
+        return StatusTile(tone, f"No current forecast for {counted(unchecked, 'guest')}", detail)
+    outcomes = words.worst_outcomes(scenarios)
+    counts = Counter(outcomes[chip.vmid] for chip, _ in present)
     if expendable := counts[GuestOutcome.EXPENDABLE]:
         detail += f"; {expendable} expendable"
     text = f"{counts[GuestOutcome.COMES_BACK]} of {counted(present, 'guest')} would come back"
-    if counts[None] and counts[None] == len(present):
-        text = f"No current forecast for {counted(counts[None], 'guest')}"
-    elif counts[None]:
-        detail += f"; no forecast for {counted(counts[None], 'guest')}"
     return StatusTile(tone, text if present else "No guest is known", detail)

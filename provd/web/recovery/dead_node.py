@@ -111,8 +111,11 @@ def next_step_with(parts: Parts, host: Host, plan: RescuePlan) -> NextStep:
 
 def cost_of(parts: Parts, host: Host) -> Cost | None:
     """Return what the death of this node would cost according to the forecast, or None if it has none."""
-    forecast = _forecast(parts, host)
-    return Cost(words.headline(forecast), risk_of(forecast)) if forecast is not None else None
+    if (forecast := _forecast(parts, host)) is None:
+        return None
+    if forecast.scenarios and parts.recovery.forecasts.has_other_guests(forecast):
+        return Cost(f"If {forecast.node} died tonight: checking…", risk_of(forecast) or Severity.UNKNOWN)
+    return Cost(words.headline(forecast), risk_of(forecast))
 
 
 def _forecast(parts: Parts, host: Host) -> NodeForecast | None:

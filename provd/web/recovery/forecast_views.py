@@ -22,6 +22,7 @@ from provd.domain.recovery.forecast.result import (
     Way,
 )
 from provd.domain.text.wording import guest_label
+from provd.store.database import now
 from provd.web.json_views import Time, rfc3339
 
 
@@ -168,7 +169,8 @@ def summary_view(forecasts: Sequence[NodeForecast]) -> RecoverySummaryView | Non
     if not forecasts:
         return None
     unchecked = [forecast.node for forecast in forecasts if forecast.problem]
-    return {"message": words.overall(forecasts), "at_risk": words.at_risk(forecasts), "unchecked": unchecked}
+    message = words.overall(forecasts, now())
+    return {"message": message, "at_risk": words.at_risk(forecasts), "unchecked": unchecked}
 
 
 def forecast_view(

@@ -67,16 +67,18 @@ def at_risk(forecasts: Sequence[NodeForecast]) -> list[str]:
     ]
 
 
-def overall(forecasts: Sequence[NodeForecast]) -> str:
-    """Summarize all forecasts, like `pve3 is at risk; pve2 has not been checked`."""
+def overall(forecasts: Sequence[NodeForecast], at: datetime) -> str:
+    """Summarize all forecasts at the time `at`, like `pve3 was at risk 2 h ago; 4 nodes need a new check`."""
     outdated = [forecast for forecast in forecasts if forecast.problem and forecast.scenarios]
     parts = []
     if names := at_risk([forecast for forecast in forecasts if not forecast.problem]):
         parts.append(f"{listed(names)} {'are' if names[1:] else 'is'} at risk")
     if names := at_risk(outdated):
-        parts.append(f"{listed(names)} {'were' if names[1:] else 'was'} at risk at the last check")
-    if names := [forecast.node for forecast in outdated]:
-        parts.append(f"{listed(names)} {'need' if names[1:] else 'needs'} a new check")
+        checked_at = min(forecast.at for forecast in outdated if forecast.node in names)
+        parts.append(f"{listed(names)} {'were' if names[1:] else 'was'} at risk {age(checked_at, at)} ago")
+    if outdated:
+        subject = f"{len(outdated)} nodes need" if outdated[1:] else f"{outdated[0].node} needs"
+        parts.append(f"{subject} a new check")
     if names := [forecast.node for forecast in forecasts if forecast.problem and not forecast.scenarios]:
         parts.append(f"{listed(names)} {'have' if names[1:] else 'has'} not been checked")
     return "; ".join(parts) or "no node is at risk"
