@@ -86,6 +86,13 @@ class Timeline:
     """A lane is 30 of these long."""
 
     @property
+    def has_events(self) -> bool:
+        """Whether any node had an operation that is drawn, or a period in which it was not online."""
+        return any(
+            lane.marks or any(bar.presence is not Presence.ONLINE for bar in lane.bars) for lane in self.lanes
+        )
+
+    @property
     def has_silence(self) -> bool:
         """Whether the timeline has a period in which no node answered."""
         return any(bar.presence is Presence.SILENT for lane in self.lanes for bar in lane.bars)

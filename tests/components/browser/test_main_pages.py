@@ -13,7 +13,7 @@ from support.browser.dashboard import open_dashboard
 from support.browser.pages import never_loaded_again, open_page, tile
 
 PHONE = {"width": 390, "height": 844}
-DESKTOP = {"width": 1280, "height": 800}
+DESKTOP = {"width": 1366, "height": 768}
 ACTIONS = {
     "/add": "main :text('My machine does not appear')",
     "/updates": "#open-update",
@@ -64,6 +64,22 @@ def test_each_page_shows_its_answer_and_its_action(tmp_path, visit, nodes):
             wrong += [f"{path} at {screen['width']} px: {finding}" for finding in found]
             page.locator(".skip").focus()
     assert not wrong, "\n".join(wrong)
+
+
+@pytest.mark.parametrize("nodes", [1, 3, 30])
+def test_the_first_screens_have_the_grid_and_the_operations_of_a_host(tmp_path, visit, nodes):
+    with open_dashboard(tmp_path, nodes) as dashboard:
+        page = visit(dashboard, motion="reduce")
+        page.set_viewport_size(DESKTOP)
+        open_page(page, "/")
+        assert page.locator("#hosts-section").bounding_box()["y"] < DESKTOP["height"] * 0.45
+        for selector in ("#summary-updates", "#summary-recovery", ".tile"):
+            assert page.locator(selector).first.evaluate(IN_SIGHT), selector
+        open_page(page, "/hosts/1")
+        for screen in (DESKTOP, PHONE):
+            page.set_viewport_size(screen)
+            for selector in ("#status", "#open-rebuild", "#operations-table tbody tr"):
+                assert page.locator(selector).first.evaluate(IN_SIGHT), (selector, screen)
 
 
 def test_the_first_page_is_small_and_follows_a_dying_node(tmp_path, visit):

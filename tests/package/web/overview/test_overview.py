@@ -8,7 +8,7 @@ from attrs import evolve
 
 from package.web.page_lab import EVIL, Page, get, html, register
 from package.web.recovery import made_up
-from package.web.stored_cluster import PENDING, guests_of, open_cluster, see
+from package.web.stored_cluster import PENDING, add_nodes, guests_of, open_cluster, see
 from provd.domain.checks import blocked
 from provd.domain.failures import NoAnswer
 from provd.domain.health import Contact, Reading
@@ -108,14 +108,41 @@ async def test_a_guest_in_trouble_is_among_the_six_chips(tmp_path):
         assert overview(parts).attention[0].href == "/hosts/4"
 
 
-async def test_a_guest_that_has_moved_since_the_forecast_is_not_safe(parts):
+async def test_a_guest_that_has_moved_since_the_forecast_is_not_counted_as_lost(parts):
     last = parts.monitoring.cluster_monitor.last
     parts.monitoring.cluster_monitor.last = evolve(
         last, survey=evolve(last.survey, guests=changed("dns", node="pve2"))
     )
-    answer = overview(parts).recovery
-    assert answer.text == "7 of 9 guests would come back"
-    assert answer.detail.endswith("no forecast for 1 guest")
+    expected = StatusTile(Tone.WARNING, "Checking…", "Guests have moved or are new; pve3 is at risk")
+    assert overview(parts).recovery == expected
+
+
+async def test_only_the_pages_of_the_nodes_that_a_guest_has_moved_between_lose_their_count(parts):
+    await see(parts, changed("dns", node="pve2"))
+    pages = [Page(await html(parts, f"/hosts/{host_id}")).text for host_id in (1, 2, 3)]
+    assert ["died tonight: checking…" in text for text in pages] == [True, True, False]
+
+
+async def test_no_check_is_promised_for_a_guest_that_has_moved_to_a_node_that_died(parts):
+    moved = changed("dns", node="pve2")
+    await see(parts, moved)
+    await see(parts, moved, dead=["pve2"])
+    assert overview(parts).recovery.text == "No current forecast for 1 guest"
+
+
+async def test_the_tile_of_a_ready_node_has_its_type_and_address(parts):
+    assert (
+        f"pve1 ready {parts.app_state.host(1).server_type} 127.0.0.1 dns" in Page(await html(parts, "/")).text
+    )
+
+
+async def test_the_timeline_appears_when_something_has_happened(tmp_path):
+    async with open_cluster(tmp_path, 0) as parts:
+        await add_nodes(parts, [PENDING] * 3)
+        await see(parts)
+        assert "timeline" not in Page(await html(parts, "/")).all("id")
+        await see(parts, dead=["pve3"])
+        assert "timeline" in Page(await html(parts, "/")).all("id")
 
 
 @pytest.mark.parametrize(
@@ -146,7 +173,7 @@ async def test_a_tile_shows_the_step_of_an_update(parts):
         steps.put(db, update.id, [StepRow(name="x", title="Reboot the node", phase="", started_at=now())])
 
     await parts.store.write(start)
-    assert "Reboot the node home-assistant" in Page(await html(parts, "/")).text
+    assert "Reboot the node compute 127.0.0.1 home-assistant" in Page(await html(parts, "/")).text
     assert overview(parts).state.tone == Tone.BUSY
     assert overview(parts).updates.text == "Updating pve2"
 
