@@ -25,8 +25,6 @@ from provd.store.host_changes import Change
 def offer_installer(services: Services, change: Change, host: Host, operation: Operation) -> None:
     """Record that the host gets the installer at its next PXE boot, until the operation's deadline."""
     message = f"the installer will be offered to {host.mac}"
-    if change.at == operation.started_at:  # A node prepares to leave first.
-        message = f"{operation.noun} started by {operation.started_by}: {message}"
     change.offer_installer(
         host.id, services[HostDeadlines].installer_end(host, operation, change.at), message
     )

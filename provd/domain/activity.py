@@ -1,4 +1,4 @@
-"""Activity rows: stored in the database, sent by the event stream, and logged."""
+"""Activity rows: stored in the database, and sent by the event stream. `journal.py` says which are logged."""
 
 from datetime import datetime
 from enum import StrEnum
@@ -161,6 +161,8 @@ class Event(StrEnum):
     """A restore or a backup makes no progress."""
     OPERATION_WAITS = "operation.waits"
     """Another operation changes the cluster, or the cluster cannot take a change now."""
+    REBUILD_REQUESTED = "rebuild.requested"
+    """An installation, rebuild or replacement begins. The message says who started it, and what it erases."""
     REBUILD_PREPARES = "rebuild.prepares"
     """The rebuild of a node has started. Its guests migrate before it boots the installer."""
     REBUILD_WAY_BACK = "rebuild.way_back"

@@ -11,6 +11,7 @@ class Idle(str):
     """What a step returns if it had nothing to do: the reason, such as "its profile has none".
 
     A step that has changed something, or could not find out whether it must, returns a plain text.
+    As the message of an activity row, it keeps that row out of the journal.
     """
 
     __slots__ = ()

@@ -406,7 +406,7 @@ class Operations:
                 host = hosts.get(change.db, host_id)
                 self._workflow.on_failure(change, operation, host, outcome)
                 if host.state not in SETTLED and not host.is_test:
-                    change.fact(host_id, Fact.BROKEN_OFF, "failed: the host boots from its local disk")
+                    change.fact(host_id, Fact.BROKEN_OFF, "stopped: the host boots from its local disk")
             operations.close(change.db, operation.id, outcome, reason, change.at)
             how = ending(outcome, str(reason) if reason.cause else "")
             change.note(

@@ -1,7 +1,7 @@
 """All changes of a host's state go through this module.
 
-A change is one transaction with the new state, its data and its activity rows. After the commit, the rows are
-written to the journal, and waiting tasks are notified to read the database again.
+A change is one transaction with the new state, its data and its activity rows. After the commit, the rows
+that the journal shows are logged, and waiting tasks are notified to read the database again.
 """
 
 import logging
@@ -17,8 +17,10 @@ from attrs import Factory, asdict, define, evolve
 from provd.domain.activity import Activity, Event, Level, NewActivity
 from provd.domain.errors import NotFound, StoreUnavailable
 from provd.domain.hosts import Host, HostId, OperationId
+from provd.domain.journal import journal_text
 from provd.domain.lifecycle import BOOTS, TRANSITIONS, Boots, Fact, State, advance, has_reached
 from provd.domain.operations import Kind
+from provd.domain.steps import Idle
 from provd.domain.text.untrusted_json import one_line
 from provd.store import activity, hosts, operations
 from provd.store.admin.authority import Authority
@@ -49,7 +51,8 @@ class Change:
 
     db: Db
     at: datetime
-    written: list[Activity] = Factory(list)
+    written: list[tuple[Activity, str | None]] = Factory(list)
+    """The new activity rows, each with its line for the journal, if it has one."""
 
     def fact(self, host_id: HostId, fact: Fact, message: str, *, level: Level = Level.INFO) -> Host:
         """Advance the host's state by `fact`, add its activity row, and return the updated host.
@@ -87,10 +90,12 @@ class Change:
         if new_activity.operation_id is None and new_activity.host_id is not None:
             holder = operations.active_on(self.db, new_activity.host_id)
             new_activity = evolve(new_activity, operation_id=holder.id if holder is not None else None)
+        is_idle = isinstance(new_activity.message, Idle)
         new_activity = evolve(new_activity, message=one_line(new_activity.message, MESSAGE_LIMIT))
         if (old := deprecated_row(self.db, new_activity)) is not None:
             self.note(old, at)
-        self.written.append(activity.append(self.db, new_activity, at or self.at))
+        row = activity.append(self.db, new_activity, at or self.at)
+        self.written.append((row, journal_text(row, is_idle=is_idle)))
 
 
 class AppState:
@@ -130,12 +135,12 @@ class AppState:
         An exception from `work` rolls back everything. A cancellation cannot interrupt the notification.
         """
 
-        def transaction(db: Db) -> tuple[T, list[Activity]]:
+        def transaction(db: Db) -> tuple[T, Change]:
             change = Change(db, now())
-            return work(change), change.written
+            return work(change), change
 
         try:
-            result, written = await self.store.write(transaction, deletes_secrets=deletes_secrets)
+            result, committed = await self.store.write(transaction, deletes_secrets=deletes_secrets)
         except StoreUnavailable as exc:
             if not any(news.event == Event.DATABASE_UNAVAILABLE for news, _ in self._pending):
                 self.note_soon(
@@ -146,10 +151,11 @@ class AppState:
                     )
                 )
             raise
-        for line in written:
-            with log_context(host=line.hostname or None, operation=line.operation_id):
-                log.log(_LOG_LEVELS[line.level], line.message, extra={"event": line.event})
-        for host_id in {line.host_id for line in written}:
+        for row, text in committed.written:
+            if text is not None:
+                with log_context(host=row.hostname or None, operation=row.operation_id):
+                    log.log(_LOG_LEVELS[row.level], text, extra={"event": row.event})
+        for host_id in {row.host_id for row, _ in committed.written}:
             if host_id is not None and (signal := self._host_signals.get(host_id)) is not None:
                 signal.notify()
         self.change_signal.notify()

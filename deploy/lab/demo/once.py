@@ -1,6 +1,5 @@
 """`deploy/try --once`: installs one machine through provd's API, and shows its states in the terminal."""
 
-import re
 from typing import Any
 
 import httpx
@@ -46,9 +45,7 @@ async def _follow(client: httpx.AsyncClient, operation: Json) -> None:
             for row in sorted((await _call(client, "GET", path))["activity"], key=lambda row: row["id"]):
                 last_row = row
                 if row["after"] != row["before"]:
-                    # provd names the demo's token.
-                    message = re.sub(r"^installation started by .*?: ", "", row["message"])
-                    _print_state(trio.current_time() - started, row["after"], message)
+                    _print_state(trio.current_time() - started, row["after"], row["message"])
             if not operation["active"]:
                 break
             await trio.sleep(READY_POLL_SECONDS)

@@ -101,7 +101,7 @@ async def _next_step(
     if progress := await _next_offline_step(context, admin, cluster, old_system):
         return progress
     await admin.remove_node(node, context.password)
-    return Event.CLUSTER_NODE_REMOVED, f"{node} was removed from the cluster (pvecm delnode)"
+    return Event.CLUSTER_NODE_REMOVED, f"removed {node} from the cluster (pvecm delnode)"
 
 
 async def _next_offline_step(

@@ -71,7 +71,7 @@ async def _take(context: Context) -> str:
     source = pinned if await _is_usable(context, pinned) else own
     # Ceph services that were added since the pinned backup must come back, too.
     ceph = pinned.facts.ceph | settings.ceph
-    saved = f"saved {len(settings.files)} files with settings of the old system"
+    saved = f"saved a configuration backup with {len(settings.files)} files"
 
     def write(change: Change) -> None:
         """Store the files and Ceph services of the backup, pin the one to restore, and log it."""

@@ -69,7 +69,7 @@ async def reboot(context: Context) -> None:
         message = f"provd could not reboot {context.node} ({exc}). Do that by hand, and choose PXE boot"
         await context.report(Event.HOST_POWER_OFF_NEEDED, message)
     else:
-        await context.report(Event.HOST_RESTARTED, f"{context.node} was rebooted, to boot from the network")
+        await context.report(Event.HOST_RESTARTED, f"rebooted {context.node} for its PXE boot")
 
 
 async def _disable_and_reboot(context: Context) -> str:

@@ -10,3 +10,12 @@ class Restore(StrEnum):
     ESSENTIALS = "essentials"
     EVERYTHING = "everything"
     CLEAN = "clean"
+
+
+def describe_root_password(*, is_manual_install: bool, is_kept: bool) -> str:
+    """Say which password root has on a new system, for the plan and the log."""
+    if is_manual_install:
+        return "root has the password that you have chosen in the installer"
+    return (
+        "root keeps its password" if is_kept else "root gets the password that is set in provd for new hosts"
+    )

@@ -63,7 +63,7 @@ class HostProfiles:
 
 
 async def run_profile_steps(
-    context: OperationContext, run: Run, steps: Sequence[SetupStep], verb: str = "setting up"
+    context: OperationContext, run: Run, steps: Sequence[SetupStep], *, is_restore: bool = False
 ) -> str:
     """Run those profile steps on the host that this operation has not run yet, and return a summary.
 
@@ -73,6 +73,7 @@ async def run_profile_steps(
         return Idle("its profile has none")
     titles = [step.title for step in steps]
     state = context.host.state
+    verb = "restoring" if is_restore else "setting up"
 
     def plan(change: Change) -> None:
         """Record the steps as planned, and log that the setup begins."""
@@ -81,7 +82,7 @@ async def run_profile_steps(
 
     await context.app_state.change(plan)
     taken = {record.title for record in context.profile_steps if record.outcome is not None}
-    details = [await _run_step(context, run, step) for step in steps if step.title not in taken]
+    details = [await _run_step(context, run, step, is_restore) for step in steps if step.title not in taken]
     results = [record for record in context.profile_steps if record.title in titles]
     failed = [record for record in results if record.outcome is Outcome.FAILED]
     summary = "; ".join(f"{record.title}: {record.detail}" for record in failed or results)
@@ -91,7 +92,7 @@ async def run_profile_steps(
     return Idle(summary) if is_idle else summary
 
 
-async def _run_step(context: OperationContext, run: Run, step: SetupStep) -> str:
+async def _run_step(context: OperationContext, run: Run, step: SetupStep, is_restore: bool) -> str:
     """Run one profile step within its time limit, record its outcome, and return what it did.
 
     A failure is only logged as a warning, because the host works without the step.
@@ -104,8 +105,13 @@ async def _run_step(context: OperationContext, run: Run, step: SetupStep) -> str
             outcome = Outcome.DONE
         except ProfileFailed as exc:
             detail = str(exc)
+    message = f"{step.title}: {detail}"
+    if isinstance(detail, Idle):
+        message = Idle(message)
+    elif is_restore:
+        message = f"restored from the configuration backup: {detail}"
     activity = (
-        context.activity(Event.PROFILE_APPLIED, f"{step.title}: {detail}")
+        context.activity(Event.PROFILE_APPLIED, message)
         if outcome is Outcome.DONE
         else context.activity(
             Event.PROFILE_FAILED, f"{step.title} failed: {detail}. {step.advice}", Level.WARNING

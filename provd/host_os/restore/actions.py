@@ -21,6 +21,7 @@ from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.tar import Entry, Files, encode, pack, parents
 from provd.host_os.network import ATTEMPT_SECONDS, NETWORK_IN_USE, try_network
 from provd.host_os.restore import compare, interfaces, network, software
+from provd.host_os.restore.accounts import SHADOW
 from provd.host_os.restore.apt import install
 from provd.host_os.restore.kernel import drivers
 from provd.host_os.restore.kernel.drivers import KernelDriver
@@ -181,7 +182,8 @@ async def restore_packages(run: Run, plan: RestorePlan) -> str:
     # In a repair, they may be those that Ceph has just been installed from.
     if surplus := () if new.ceph.release else plan.surplus_sources(new):
         await run_script(run, _REMOVE, *surplus)
-    changes = [f"/{path}" for path in files]
+    password = ["the root password"] if plan.keeps_root_password and SHADOW in files else []
+    changes = [f"/{path}" for path in files if not (password and path == SHADOW)]
     entries = {path: entry for path, entry in {**new.entries, **files}.items() if path not in surplus}
     if plan.repositories not in (None, software.repositories(SystemFiles(entries))):
         await run_script(run, scripts.SOURCES, str(plan.repositories))
@@ -191,7 +193,7 @@ async def restore_packages(run: Run, plan: RestorePlan) -> str:
             await run_script(
                 run, scripts.REPOSITORIES, Repositories.ENTERPRISE, plan.profile.subscription_key
             )
-    return shown([*await install.restore(run, plan, new), *changes])
+    return shown([*password, *await install.restore(run, plan, new), *changes])
 
 
 async def restore_files(run: Run, plan: RestorePlan) -> str:

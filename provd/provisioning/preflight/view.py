@@ -16,7 +16,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
 from provd.domain.failures import NoPlan
 from provd.domain.hosts import HostId
-from provd.domain.provisioning.restore import Restore
+from provd.domain.provisioning.restore import Restore, describe_root_password
 from provd.host_os.restore.preview import PreviewItem, RestorePreview
 from provd.provisioning.preflight.checks.restore import rebuild_forecast
 from provd.provisioning.preflight.facts import RebuildFacts
@@ -179,12 +179,11 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
 def root_password_view(facts: RebuildFacts) -> RootPasswordView:
     """Say which password root has on the new system, and whether it can keep the old one."""
     plan = facts.restoration.plan
-    if facts.manual_install is not None:
-        message = "root has the password that you have chosen in the installer."
-        return {"message": message, "can_keep": False, "is_kept": False}
-    if facts.restoration.keeps_root_password:
-        return {"message": "root keeps its password.", "can_keep": True, "is_kept": True}
-    message = "root gets the password that is set in provd for new hosts."
+    is_manual_install = facts.manual_install is not None
+    is_kept = facts.restoration.keeps_root_password and not is_manual_install
+    message = f"{describe_root_password(is_manual_install=is_manual_install, is_kept=is_kept)}."
+    if is_manual_install or is_kept:
+        return {"message": message, "can_keep": is_kept, "is_kept": is_kept}
     if plan is not None or facts.cluster_node is not None:
         message += f" The old one no longer works on {facts.name}."
     return {

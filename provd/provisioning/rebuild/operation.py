@@ -21,6 +21,7 @@ from provd.domain.operations import (
     Operation,
 )
 from provd.domain.provisioning.products import Product
+from provd.domain.provisioning.restore import describe_root_password
 from provd.host_os.profile.apply import HostProfiles
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition
@@ -54,9 +55,7 @@ def _start(
         departures.put(change.db, operation.id, Departure.of(options.cluster_node, options))
         safeguards.put(change.db, operation.id, options.safeguards)
         save_config.begin_config_backup(change, host, operation, options)
-        message = (
-            f"{operation.started_by} has started the {operation.noun}; {host.hostname} prepares to leave"
-        )
+        message = f"{host.hostname} prepares to leave the cluster"
         change.note(NewActivity(event=Event.REBUILD_PREPARES, message=message, host_id=host.id))
     elif options.manual_install is None:
         boot_steps.offer_installer(services, change, host, operation)
@@ -74,6 +73,8 @@ def prepare_installation(
         raise Conflict(f"{host.hostname} is {host.state} and cannot be rebuilt now")
     if host.protected:
         raise Conflict(f"{host.hostname} is protected: {host.protected}")
+    message = _describe_start(operation, options)
+    change.note(NewActivity(event=Event.REBUILD_REQUESTED, message=message, host_id=host.id))
     rejoins.forget(change.db, host.id)
     services.keys.create(change, operation, options.temporary_key)
     if options.manual_install is None:
@@ -86,6 +87,21 @@ def prepare_installation(
         found_guests.put(change.db, operation.id, options.found_guests)
     if options.overridden:
         _record_overridden(change, host, operation, options.overridden)
+
+
+def _describe_start(operation: Operation, options: RebuildOptions) -> str:
+    """Say who has started the operation, which disks it erases, and what becomes of root's password."""
+    is_manual_install = options.manual_install is not None
+    selection = options.system_disks
+    if is_manual_install:
+        erased = "no disk"
+    elif selection is not None and selection.chosen:
+        erased = ", ".join(disk.described for disk in selection.chosen)
+    else:
+        planned = f" (planned: {', '.join(selection.names)})" if selection and selection.names else ""
+        erased = f"a disk that is identified when the machine boots{planned}"
+    password = describe_root_password(is_manual_install=is_manual_install, is_kept=options.keep_root_password)
+    return f"{operation.noun} started by {operation.started_by}: erases {erased}; {password}"
 
 
 def _prepare_installer(

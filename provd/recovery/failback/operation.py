@@ -62,7 +62,7 @@ def _start(
     guest_progress.put(change.db, operation.id, *waiting)
     rescued = failback.of(change.db, host.id)
     names = ", ".join([*(rescued[vmid].label for vmid in orders.guests), *orders.use_old])
-    message = f"{operation.started_by} brings back {names}"
+    message = f"{operation.noun} started by {operation.started_by}: {names}"
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
 
 

@@ -59,20 +59,26 @@ def _start(
     discarded_old_data.add(change.db, host.id, options.discarded)
     waiting = (GuestProgress(order.vmid, GuestStage.WAITING, order.target) for order in pending)
     guest_progress.put(change.db, operation.id, *waiting, *options.already_running, *options.stay_behind)
-    message = f"{operation.started_by} {', and '.join(_work(change.db, options))}"
+    message = f"{operation.noun} started by {operation.started_by}: {'; '.join(_work(change.db, options))}"
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
+
+
+_CLAUSES = {
+    GuestAction.START: "starting {}",
+    GuestAction.REPLICA: "starting {} from its replica",
+    GuestAction.RESTORE: "restoring {} from a backup",
+    GuestAction.RESCUE: "moving {} to another node",
+}
 
 
 def _work(db: Db, options: RescueOptions) -> Iterator[str]:
     """Yield a clause for each thing that the owner has ordered."""
     orders = options.orders
-    if chosen := ", ".join(
-        f"{known_guests.label(db, order.vmid)} by {order.action}" for order in orders.guests
-    ):
-        yield f"brings back {chosen}"
-    elif orders.lower_expected_votes:
-        yield "lowers the expected votes"
-    for verb, vmids in (("keeps", orders.keep_old_data), ("discards", options.discarded)):
+    if orders.lower_expected_votes and not orders.guests:
+        yield "lowering the expected votes"
+    for order in orders.guests:
+        yield _CLAUSES[order.action].format(known_guests.label(db, order.vmid))
+    for verb, vmids in (("keeping", orders.keep_old_data), ("discarding", options.discarded)):
         if vmids:
             yield f"{verb} the old data of {known_guests.labels(db, vmids)}"
 

@@ -26,7 +26,7 @@ async def test_a_rollout_restores_the_node(tmp_path, bridge, adopt):
         assert (CRON_JOB in started.err.partition("Kept 30 days")[2]) != adopt
         operation = {"id": (await world.until(host, "installing", "first_boot", "joining"))["operation_id"]}
         over = await world.until_over(operation)
-        assert "the new system has all that was to come back" in await world.messages(over)
+        assert "restore verified" in await world.messages(over)
         assert changed(machine, files) == (set() if adopt else {CRON_JOB})
         assert world.cluster.read().nodes["pve3"].links == links
         assert machine.wipes() == 1
@@ -43,7 +43,7 @@ async def test_without_an_ssh_key_the_api_supplies_the_network(tmp_path):
         await world.power_off(machine)
         world.power_on(machine)
         over = await world.until_over(operation)
-        assert "the new system has all that was to come back" in await world.messages(over)
+        assert "restore verified" in await world.messages(over)
         assert changed(machine, files) == {SNIPPET, CRON_JOB}
 
 

@@ -69,7 +69,7 @@ def _restore_step(
         step = profile_steps.SetupStep(
             title=part_title(part), take=lambda run: take(run, plan), advice=advice, seconds=seconds
         )
-        return await run_profile_steps(context, context.run, [step], "restoring")
+        return await run_profile_steps(context, context.run, [step], is_restore=True)
 
     def when(situation: Situation) -> bool:
         """Whether the operation needs this restore step: there is a backup, and this part is wanted."""
@@ -114,7 +114,7 @@ async def _compare(context: Context) -> str:
         missing, release = await _differences(context, plan)
         if not missing.keys() & SETTLING:
             break
-    result = "the new system has all that was to come back"
+    result = "restore verified"
     level = Level.INFO
     if missing:
         listed = "; ".join(f"{kind}: {shown(names)}" for kind, names in missing.items())

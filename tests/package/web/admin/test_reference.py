@@ -25,6 +25,7 @@ from provd.config.server_types import ServerType
 from provd.domain.activity import Event
 from provd.domain.baremetal import power
 from provd.domain.hosts import HostOptions
+from provd.domain.journal import OMITTED
 from provd.domain.provisioning.profile import Profile
 from provd.domain.text.input_parser import NOT_A_KEY
 from provd.domain.text.wording import duration, size
@@ -244,9 +245,14 @@ async def names(parts):
     )
     yield table(("Name", "Its alert says that provd has not", "Every", "Late after"), rows)
     yield "## Events"
-    yield "The activity log, the event stream, webhooks and the journal use these names."
+    yield (
+        "The activity log, the event stream, webhooks and the journal use these names. "
+        "The journal shows those with † only as a warning or an error."
+    )
     docs = event_docs()
-    yield "\n".join(f"- `{event}`: {docs[event]}" for event in sorted(Event))
+    yield "\n".join(
+        f"- `{event}`{' †' if event in OMITTED else ''}: {docs[event]}" for event in sorted(Event)
+    )
     yield "## Metrics"
     exposition = await (await get(parts, "/metrics")).get_data(as_text=True)
     metrics = sorted(re.findall(r"(?m)^# HELP (provd_\w+) (.*)", exposition))
