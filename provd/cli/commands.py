@@ -107,6 +107,13 @@ ALIASES = {
 }
 """Hidden alternative names, each with the command that it stands for. No help lists them."""
 
+NEVER_GUESSED = {
+    *("erase", "wipe", "remove", "rebuild", "renew", "install", "create", "replace", "restore", "reset"),
+    *("revoke", "forget", "disconnect", "--force", "--erase", "--erase-too", "--wipe", "--replace"),
+    *("--remove", "--delete", "--destroy", "--purge", "--give-up", "--abandon-guest", "--discard-old-data"),
+}
+"""The commands and options that destroy something. click must not propose them for a word that is similar."""
+
 
 @click.group(
     cls=RootGroup,
@@ -265,6 +272,8 @@ def _run(arguments: Sequence[str]) -> int:
     except click.ClickException as exc:
         if isinstance(exc, Blocked):
             print_checks([check for check in exc.checks if check["result"] != "ok"], err=True)
+        if guesses := getattr(exc, "possibilities", None):  # for an unknown command or option
+            guesses[:] = [guess for guess in guesses if guess not in NEVER_GUESSED]
         exc.show()
         parameter = exc.param if type(exc) is click.BadParameter else None
         if parameter and isinstance(parameter.type, click.File | click.Path) and in_docker():

@@ -9,6 +9,7 @@ import click
 
 from provd.cli.client import DEFAULT_CONFIG, DEFAULT_STATE, Client
 from provd.cli.errors import Blocked
+from provd.cli.tree.grouped_help import REHEARSAL
 
 Callback = Callable[..., None]
 
@@ -32,6 +33,7 @@ def wrap(command: click.Command, path: str) -> None:
     add(_without_daemon, "cluster check", "cluster forget", "preflight")
     add(_ask_only_on_terminal, "image remove")
     add(_explain_exit_code, "doctor", "preflight", "cluster check")
+    add(_explain_rehearse, "preflight")
 
 
 def _without_daemon(run: Callback, /, **arguments: object) -> None:
@@ -53,6 +55,13 @@ def _ask_only_on_terminal(run: Callback, /, yes: bool, **arguments: object) -> N
         click.echo("Deprecated: scripts should confirm this with --yes", err=True)
         yes = True
     run(yes=yes, **arguments)
+
+
+def _explain_rehearse(run: Callback, /, **arguments: object) -> None:
+    """Run `preflight`. Under its old name `rehearse`, first say that this is no rehearsal."""
+    if click.get_current_context().info_name == "rehearse":
+        click.echo(f"This is `provd preflight`, which boots nothing. To rehearse, use {REHEARSAL}", err=True)
+    run(**arguments)
 
 
 def _explain_exit_code(run: Callback, /, **arguments: object) -> None:

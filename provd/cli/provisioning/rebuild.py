@@ -306,6 +306,7 @@ def preflight(client: Client, /, host: str, output: str, **options: Any) -> None
     """Check whether a host can be rebuilt. Changes nothing.
 
     Its options mean the same as for a rebuild. The exit code is 3 if a check blocks the rebuild.
+    To also try the boot of the installer, use `provd host rebuild HOST --rehearse`.
     """
     report = client.post(
         f"/api/hosts/{client.host(host)['id']}/rebuild",

@@ -34,6 +34,7 @@ FRONT_DOORS = {
 }
 """The commands of the first help screen."""
 SHOWS_ALL = "provd.help-all"
+REHEARSAL = "`provd host rebuild HOST --rehearse`"
 
 ROOT_SECTIONS = (
     HelpSection(
@@ -163,6 +164,12 @@ def show_all_commands(context: click.Context, _option: click.Parameter, is_wante
         context.exit()
 
 
+def _redirect_rehearsal(group: click.Group, context: click.Context, word: str) -> None:
+    """Fail with the command for a rehearsal if `word` asks for one, and the group has no such command."""
+    if word.startswith("rehears") and word not in group.commands and not context.resilient_parsing:
+        context.fail(f"Use {REHEARSAL}.")
+
+
 class RootGroup(click.Group):
     """The top-level group, whose help lists the commands without importing any."""
 
@@ -185,6 +192,7 @@ class RootGroup(click.Group):
 
         For one that lacks its group, such as `update`, fail with the commands it can mean.
         """
+        _redirect_rehearsal(self, ctx, args[0])
         groups = {"cluster": CLUSTER_JOBS, "host": HOST_JOBS}
         meant = [name for name, jobs in groups.items() if any(args[0] in names for names in jobs.values())]
         if meant and args[0] not in self.commands and not ctx.resilient_parsing:
@@ -198,6 +206,12 @@ class SectionedGroup(click.Group):
     def __init__(self, *arguments: Any, jobs: Mapping[str, Sequence[str]], **options: Any) -> None:
         super().__init__(*arguments, **options)
         self.jobs = jobs
+
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        _redirect_rehearsal(self, ctx, args[0])
+        return super().resolve_command(ctx, args)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the commands with their short help, in the sections of `jobs`."""

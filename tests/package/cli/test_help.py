@@ -11,7 +11,7 @@ from click.shell_completion import ShellComplete
 from click.testing import CliRunner
 
 from package.cli.advice import ROOT, Advice, Text, every_command, problem_of
-from provd.cli.commands import ALIASES, find, provd
+from provd.cli.commands import ALIASES, find, provd, run
 from provd.cli.man_page import render
 from provd.cli.tree.either_order import word_and_host
 from provd.cli.tree.grouped_help import CLUSTER_JOBS, FRONT_DOORS, HOST_JOBS, ROOT_SECTIONS
@@ -146,3 +146,22 @@ def test_each_command_that_can_wait_also_has_a_dry_run_and_yes() -> None:
     assert starting >= {"host rebuild", "host recover", "host install", "cluster update", "cluster rebuild"}
     lacking = {path for path in starting if not {"--dry-run", "--yes"} <= options[path]}
     assert lacking <= {"cluster rollout"}, "it follows what another command has started"
+
+
+@pytest.mark.parametrize(
+    ("typed", "proposed", "destructive"),
+    [
+        ("host rehearse pve3", "Use `provd host rebuild HOST --rehearse`", "erase"),
+        ("rehearsal pve3", "Use `provd host rebuild HOST --rehearse`", "restore"),
+        ("host release pve3", "No such command", "erase"),
+        ("cluster connected", "No such command", "disconnect"),
+        ("host remove pve3 --rehearse", "No such option", "--erase"),
+    ],
+)
+def test_a_guess_is_never_destructive(
+    capsys: pytest.CaptureFixture[str], typed: str, proposed: str, destructive: str
+) -> None:
+    assert run(typed.split()) == 2
+    said = capsys.readouterr().err
+    assert proposed in said
+    assert destructive not in said

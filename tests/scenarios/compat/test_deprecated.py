@@ -82,4 +82,6 @@ async def test_commands_change_the_state_while_the_daemon_is_stopped(world):
     assert kept.json()["images"] == []
     assert revoked.status_code == 401
     await world.register(world.machine())
-    assert "In provd 0.1 it was 1" in (await run("rehearse", "nuc1", status=3)).err
+    said = (await run("rehearse", "nuc1", status=3)).err
+    assert "In provd 0.1 it was 1" in said
+    assert "`provd host rebuild HOST --rehearse`" in said
