@@ -23,7 +23,7 @@ from provd.recovery.failback import operation as failback
 from provd.recovery.move import operation as move
 from provd.recovery.repair import operation as repair
 from provd.recovery.replace import operation as replace
-from provd.recovery.rescue import operation
+from provd.recovery.rescue import operation as rescue
 from provd.rehearsal import operation as rehearsal
 from provd.updates import operation as update
 
@@ -38,14 +38,14 @@ KINDS: Mapping[Kind, Definition] = {
     Kind.INSPECTION: inspection.INSPECTION,
     Kind.PROFILE: repair.PROFILE,
     Kind.REPAIR: repair.REPAIR,
-    Kind.RESCUE: operation.GUESTS,
+    Kind.RESCUE: rescue.RESCUE,
     Kind.FAILBACK: failback.FAILBACK,
     Kind.SELFTEST: selftest.SELFTEST,
     Kind.REHEARSAL: rehearsal.REHEARSAL,
     Kind.UPDATE: update.UPDATE,
-    Kind.REBOOT: update.RESTART,
+    Kind.REBOOT: update.REBOOT,
     Kind.MAINTENANCE: update.MAINTENANCE,
-    Kind.END_MAINTENANCE: update.RETURN,
+    Kind.END_MAINTENANCE: update.END_MAINTENANCE,
 }
 
 

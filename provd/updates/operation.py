@@ -148,7 +148,7 @@ UPDATE = Definition(
     strict=True,
 )
 
-RESTART = Definition(
+REBOOT = Definition(
     phases=[
         Phase(
             "check",
@@ -181,7 +181,7 @@ MAINTENANCE = Definition(
     on_start=_start,
 )
 
-RETURN = Definition(
+END_MAINTENANCE = Definition(
     phases=[
         Phase(
             "return",

@@ -78,7 +78,7 @@ class Away:
             without_copy=paused_replication.without_copy(db),
             paused_replicas=paused_replication.replicas(db),
             via_backup=final_backup.vmids(db),
-            old_volumes=failback.kept(db),
+            old_volumes=failback.all_old_volumes(db),
             receiving=guest_progress.receiving(db, except_for=except_for),
         )
 

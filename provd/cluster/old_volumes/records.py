@@ -31,7 +31,7 @@ def unprotected(db: Db) -> dict[int, set[str]]:
             nodes[vmid] = {job.target.lower() for job in paused.jobs}
     for hostname, vmid in unfinished_steps.guests_with_paused_replication(db):
         nodes[vmid].add(hostname)
-    for hostname, vmid, volume in failback.kept(db):
+    for hostname, vmid, volume in failback.all_old_volumes(db):
         if not volume.is_protected:
             nodes[vmid].add(hostname)
     return dict(nodes)

@@ -166,7 +166,7 @@ class OldVolumeWatch:
         """Return all whose change triggers a new attempt: nodes, paused jobs, and the owner's choices."""
         paused = self.guard.admin.paused_replication.get(int(guest))
         lacks_room = paused is not None and bool(paused.full_nodes)
-        old_volumes = self.app_state.store.read_cached(failback.kept) if lacks_room else None
+        old_volumes = self.app_state.store.read_cached(failback.all_old_volumes) if lacks_room else None
         return self._nodes(Contact.ONLINE), self._nodes(Contact.OFFLINE), paused, self._discarded, old_volumes
 
     async def _protect(self, guest: str) -> str:

@@ -111,7 +111,7 @@ class RescuedGuest:
         )
 
     def unused_volumes(self, volumes: Iterable[OldVolume]) -> list["UnusedVolume"]:
-        """Return a `Spare` for each of these old volumes, with the guest's record reduced to its rescue."""
+        """Return these old volumes as unused ones, with the guest's record reduced to its rescue."""
         past = RescuedGuest(
             vmid=self.vmid,
             kind=self.kind,

@@ -12,7 +12,7 @@ from provd.provisioning.rebuild import sequence
 from provd.provisioning.rebuild.operation import REBUILD
 from provd.provisioning.rebuild.options import is_manual_install
 from provd.provisioning.rebuild.sequence import in_state
-from provd.provisioning.rebuild.steps import join, offline_install, set_up, start_servers
+from provd.provisioning.rebuild.steps import join, offline_install, set_up, start_infrastructure
 
 TAKE_OVER_PHASE = Phase(TAKE_OVER.name, TAKE_OVER.title, [TAKE_OVER])
 ADAPT_SYSTEM = tuple(while_old_system_is_off(step).only_if(is_manual_install) for step in ADAPT)
@@ -27,7 +27,7 @@ ADD = evolve(
             set_up.LOG_IN,
             offline_install.CHECK_INTERNET,
             join.CONFIRM,
-            start_servers.POSTPONE,
+            start_infrastructure.POSTPONE,
             *sequence.BEFORE_JOIN,
         ),
         in_state(

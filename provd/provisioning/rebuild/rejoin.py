@@ -15,7 +15,7 @@ from provd.provisioning.rebuild import sequence
 from provd.provisioning.rebuild.operation import REBUILD
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.sequence import in_state
-from provd.provisioning.rebuild.steps import join, offline_install, set_up, start_servers
+from provd.provisioning.rebuild.steps import join, offline_install, set_up, start_infrastructure
 from provd.store.cluster import rejoins
 from provd.store.host_changes import Change
 
@@ -63,7 +63,7 @@ REJOIN = evolve(
             set_up.LOG_IN,
             offline_install.CHECK_INTERNET.only_if(_was_taken_over),
             join.CONFIRM.unless(_has_joined),
-            start_servers.POSTPONE,
+            start_infrastructure.POSTPONE,
             # A node must not reboot or change its network again.
             *(step.unless(_has_joined) for step in sequence.BEFORE_JOIN),
         ),

@@ -28,11 +28,11 @@ from provd.provisioning.rebuild.steps import (
     other_nodes,
     restore,
     set_up,
-    start_servers,
+    start_infrastructure,
     temporary_key,
 )
 from provd.provisioning.rebuild.steps.release import RELEASE_FOR_REBUILD
-from provd.provisioning.rebuild.steps.start_servers import needing_uplink
+from provd.provisioning.rebuild.steps.start_infrastructure import needing_uplink
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 
 
@@ -81,8 +81,8 @@ AFTER_JOIN = (
 RETURN_TO_SERVICE = (
     # The key goes first: the restore of a guest can outlast it, and its failure must not fail the node.
     temporary_key.REMOVE_KEY,
-    start_servers.START_NETWORK,
-    start_servers.START_SERVERS,
+    start_infrastructure.START_NETWORK,
+    start_infrastructure.START_SERVERS,
     replication.RESUME_REPLICATION.unless(is_last_node),
     guests.END_MAINTENANCE.unless(is_last_node),
     *bring_back.STEPS,
@@ -95,7 +95,7 @@ RESTORE_LOST_GUESTS = evolve(
     when=lambda situation: restore_steps.RESTORE_GUESTS.name in situation.unfinished,
 )
 
-LATE_DOWNLOADS = (offline_install.CATCH_UP, start_servers.CHECK_RESTART)
+LATE_DOWNLOADS = (offline_install.CATCH_UP, start_infrastructure.CHECK_RESTART)
 
 READY = Phase(State.READY, "Ready")
 
@@ -115,7 +115,7 @@ REBUILD = (
     # The point of no return: the answer file. A stored plan of 0.8.0 has the removal before it.
     in_state(State.INSTALLING, watching_old_system(leave.LEAVE_OFFLINE), boot_steps.INSTALL),
     in_state(State.INSTALLED, boot_steps.START_SYSTEM),
-    in_state(State.FIRST_BOOT, set_up.LOG_IN, join.CONFIRM, start_servers.POSTPONE, *BEFORE_JOIN),
+    in_state(State.FIRST_BOOT, set_up.LOG_IN, join.CONFIRM, start_infrastructure.POSTPONE, *BEFORE_JOIN),
     in_state(
         State.JOINING,
         join.JOIN,

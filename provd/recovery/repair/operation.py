@@ -23,9 +23,9 @@ from provd.host_os.profile.apply import HostProfiles
 from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Situation, Step
-from provd.provisioning.rebuild.steps import offline_install, restore, set_up, start_servers
+from provd.provisioning.rebuild.steps import offline_install, restore, set_up, start_infrastructure
 from provd.provisioning.rebuild.steps.other_nodes import TAKE_REPOSITORY
-from provd.provisioning.rebuild.steps.start_servers import needing_uplink
+from provd.provisioning.rebuild.steps.start_infrastructure import needing_uplink
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 from provd.proxmox.access import ClusterAccess
 from provd.recovery.repair.options import ProfileOptions, RepairOptions
@@ -46,7 +46,7 @@ REPAIRS = (
     replace_steps.RENEW_KEY,
     replace_steps.REVOKE_KEYS,
     replace_steps.SHARE_KEY,
-    start_servers.POSTPONE,
+    start_infrastructure.POSTPONE,
     needing_uplink(restore.PACKAGES),
     restore.FILES,
     restore.NETWORK,
@@ -59,8 +59,8 @@ REPAIRS = (
     set_up.FINISH_PROFILE,
     ADD_STORAGE,
     needing_uplink(match_versions.MATCH_VERSIONS),
-    start_servers.START_NETWORK,
-    start_servers.START_SERVERS,
+    start_infrastructure.START_NETWORK,
+    start_infrastructure.START_SERVERS,
     restore.SERVICES,
     restore.COMPARE,
     autostart.START_GUESTS,
@@ -86,7 +86,7 @@ REPAIRS = (
 _CHANGE_THE_BOOT = (restore.PACKAGES, restore.FILES, set_up.PROFILE, match_versions.MATCH_VERSIONS)
 
 _CAUSES: Mapping[str, Sequence[Step]] = {
-    **{step.name: start_servers.STEPS for step in start_servers.STEPS},
+    **{step.name: start_infrastructure.STEPS for step in start_infrastructure.STEPS},
     WAIT_FOR_QUORUM.name: (
         shutdown.START_AGAIN,
         fencing.ARM_HA,

@@ -18,7 +18,7 @@ from provd.provisioning.rebuild import sequence
 from provd.provisioning.rebuild.operation import REBUILD, prepare_installation
 from provd.provisioning.rebuild.options import is_last_node, is_manual_install
 from provd.provisioning.rebuild.sequence import in_state
-from provd.provisioning.rebuild.steps import join, offline_install, set_up, start_servers
+from provd.provisioning.rebuild.steps import join, offline_install, set_up, start_infrastructure
 from provd.recovery.replace import steps
 from provd.recovery.replace.options import ReplaceOptions
 from provd.store.cluster import departures, safeguards
@@ -85,7 +85,7 @@ REPLACE = evolve(
             while_old_system_is_off(set_up.LOG_IN),
             offline_install.CHECK_INTERNET.only_if(is_manual_install),
             while_old_system_is_off(join.CONFIRM),
-            start_servers.POSTPONE,
+            start_infrastructure.POSTPONE,
             *sequence.BEFORE_JOIN,
         ),
         in_state(

@@ -191,7 +191,7 @@ RECOVER_GUESTS = Step(
     on_cancel=_on_cancel,
 )
 
-GUESTS = Definition(
+RESCUE = Definition(
     phases=[Phase(State.READY, "Start or restore the guests", [RECOVER_GUESTS])],
     options=RescueOptions,
     on_start=_start,

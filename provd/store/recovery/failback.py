@@ -1,4 +1,7 @@
-"""The guests that provd has rescued from each host."""
+"""The guests that provd has rescued from each host, and the volumes that they have left there.
+
+All these volumes are *old*. Those for which no guest has to return are *unused*, and have their own table.
+"""
 
 from collections.abc import Iterable
 
@@ -35,13 +38,13 @@ def forget(db: Db, host_id: HostId, vmid: int) -> None:
 
 
 def release(db: Db, host_id: HostId, guest: RescuedGuest) -> None:
-    """Record that a rescued guest does not have to return. Its old volumes stay protected, as spares."""
+    """Record that a rescued guest does not have to return. Its old volumes stay protected, as unused ones."""
     put_unused_volumes(db, host_id, guest.unused_volumes(guest.volumes))
     forget(db, host_id, guest.vmid)
 
 
 def unused_volumes(db: Db, host_id: HostId) -> list[UnusedVolume]:
-    """Return the host's old volumes that their guests do not use, sorted by name."""
+    """Return the host's unused volumes, sorted by name."""
     rows = db.execute("SELECT record FROM spare_volumes WHERE host_id = ? ORDER BY name", (host_id,))
     return [from_json(row["record"], UnusedVolume) for row in rows]
 
@@ -56,7 +59,7 @@ def forget_unused_volume(db: Db, host_id: HostId, name: str) -> None:
 
 
 def forget_volume(db: Db, host_id: HostId, name: str) -> None:
-    """Remove an old volume from the host's spares and from the records of its rescued guests."""
+    """Remove an old volume from the host's unused volumes and from the records of its rescued guests."""
     forget_unused_volume(db, host_id, name)
     for guest in of(db, host_id).values():
         if (rest := tuple(volume for volume in guest.volumes if volume.name != name)) != guest.volumes:
@@ -74,13 +77,13 @@ def put_volume(db: Db, host_id: HostId, volume: OldVolume) -> None:
 
 
 def old_volumes(db: Db, host_id: HostId) -> list[UnusedVolume]:
-    """Return the host's spare volumes, and the old volumes of its guests that have not returned."""
+    """Return the host's unused volumes, and the old volumes of its guests that have not returned."""
     waiting = (unused for guest in of(db, host_id).values() for unused in guest.unused_volumes(guest.volumes))
     return [*unused_volumes(db, host_id), *waiting]
 
 
 def hosts(db: Db) -> dict[HostId, str]:
-    """Return the names of the hosts that have rescued guests or spare volumes, by ID."""
+    """Return the names of the hosts that have rescued guests or unused volumes, by ID."""
     rows = db.execute(
         """SELECT id, hostname FROM hosts
             WHERE id IN (SELECT host_id FROM rescued_guests UNION SELECT host_id FROM spare_volumes)"""
@@ -88,7 +91,7 @@ def hosts(db: Db) -> dict[HostId, str]:
     return {HostId(row["id"]): row["hostname"] for row in rows}
 
 
-def kept(db: Db) -> frozenset[tuple[str, int, OldVolume]]:
+def all_old_volumes(db: Db) -> frozenset[tuple[str, int, OldVolume]]:
     """Return all old volumes, each with the name of its host and the ID of its guest."""
     named = ((name, unused) for host_id, name in hosts(db).items() for unused in old_volumes(db, host_id))
     return frozenset((name, unused.guest.vmid, unused.volume) for name, unused in named)

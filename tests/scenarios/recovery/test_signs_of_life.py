@@ -27,22 +27,22 @@ async def run_for_a_minute_and_lose_the_network(world, machine):
     await cut_off(machine)
 
 
-@pytest.mark.parametrize("browser_errors", ["provd", "provd before its restart", "the cluster"])
-async def test_a_rescue_takes_no_guest_from_a_node_that_has_run_again(tmp_path, browser_errors):
+@pytest.mark.parametrize("seen_by", ["provd", "provd before its restart", "the cluster"])
+async def test_a_rescue_takes_no_guest_from_a_node_that_has_run_again(tmp_path, seen_by):
     guests = [container(100), container(101, mp0="nas:vm-101-disk-1,mp=/srv,size=1G")]
     async with died_with(tmp_path, guests, share("nas", [100, 101])) as (world, machine):
-        if browser_errors != "the cluster":
+        if seen_by != "the cluster":
             (world.cluster.pve / "nodes/pve3/lrm_status").unlink()
         async with held([world.nodes["pve1"].root], "pct", "restore*") as restoring:
             operation = await rescue(world, {100: "pve1", 101: "pve1"})
             await restoring()
-            if browser_errors == "the cluster":
+            if seen_by == "the cluster":
                 await world.kill()
             await run_for_a_minute_and_lose_the_network(world, machine)
             assert 101 in running(world)
-            if browser_errors == "provd before its restart":
+            if seen_by == "provd before its restart":
                 await world.kill()
-            if browser_errors != "provd":
+            if seen_by != "provd":
                 await world.start()
         ended = await world.until_over(operation)
         assert world.cluster.read().left_running == []

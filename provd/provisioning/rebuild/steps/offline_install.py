@@ -13,9 +13,9 @@ from provd.domain.steps import Idle
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.provisioning.rebuild.options import is_manual_install
-from provd.provisioning.rebuild.steps import restore, set_up, start_servers
+from provd.provisioning.rebuild.steps import restore, set_up, start_infrastructure
 
-DOWNLOADS = frozenset({*start_servers.DOWNLOAD, set_up.PROFILE.name, set_up.FINISH_PROFILE.name})
+DOWNLOADS = frozenset({*start_infrastructure.DOWNLOAD, set_up.PROFILE.name, set_up.FINISH_PROFILE.name})
 NEED_PACKAGES = DOWNLOADS | {
     step.name for step in (set_up.DATA_DISKS, restore.SERVICES, restore.COMPARE, steps.WAIT_FOR_CEPH)
 }
@@ -23,7 +23,7 @@ NEED_PACKAGES = DOWNLOADS | {
 
 async def _check_internet(context: Context) -> str:
     """Check whether the host resolves the package repositories, and postpone its downloads if it does not."""
-    if await start_servers.postpone_downloads_if_offline(context):
+    if await start_infrastructure.postpone_downloads_if_offline(context):
         return "it does not, so its packages come last"
     return "its DNS server knows the package repositories"
 
@@ -33,7 +33,7 @@ async def _catch_up(context: Context) -> None:
     if not await uplink.reaches_repository(context.run):
         await context.mark_unfinished(AWAIT.name, "Its downloads began without the internet.")
         await context.include(AWAIT.name)
-    await context.app_state.change(partial(start_servers.plan_remaining_steps, context, CATCH_UP.name))
+    await context.app_state.change(partial(start_infrastructure.plan_remaining_steps, context, CATCH_UP.name))
 
 
 async def _defer_failed_downloads(context: Context) -> str:
