@@ -8,13 +8,12 @@ _RAW_OUTPUT = (
     Event.JOIN_WAITS_FOR_QUORUM,
     Event.UPDATE_OUTPUT,
 )
+# Not `boot.kernel` and `boot.live_system`: they also say that a download broke off, or why a machine waits.
 _BOOT_DETAILS = (
     Event.BOOT_BOOT_SERVER,
     Event.BOOT_SHIM,
     Event.BOOT_LOADER,
     Event.BOOT_IPXE,
-    Event.BOOT_KERNEL,
-    Event.BOOT_LIVE_SYSTEM,
     Event.BOOT_INITRD,
     Event.BOOT_FIRST_BOOT_SCRIPT,
     Event.HOST_INSPECTED,
