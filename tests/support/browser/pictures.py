@@ -9,6 +9,7 @@ from tempfile import TemporaryDirectory
 
 from playwright.sync_api import Page, expect, sync_playwright
 
+from support import pictured_steps
 from support.browser import demo
 from support.browser.chromium import launch
 from support.browser.pages import open_page
@@ -42,6 +43,7 @@ def walk(page: Page, directory: Path) -> None:
     demo.start_rebuild(page)
     expect(page.locator("main")).to_contain_text("configuring base system")
     take("operation")
+    (directory / pictured_steps.FILE).write_text(pictured_steps.outline())
     demo.finish(page)
     page.request.post("/api/recovery/check", data={}, headers={"Origin": page.evaluate("origin")})
     demo.let_die(page)
