@@ -1,7 +1,7 @@
 """A cluster, a mirror, an inventory and one blank machine on their usual ports, for a network namespace.
 
 Its arguments are a directory and the names of the machine's cards, of which the first boots. SIGUSR1
-resets the machine.
+resets the machine. The argument `WITH_PVE2` adds a node with guests, which can be rebuilt.
 """
 
 import signal
@@ -11,17 +11,37 @@ from pathlib import Path
 import trio
 
 from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.state import Guest
 from deploy.lab.homelab import CLUSTER_IP, CLUSTER_PASSWORD, serve_files
 from deploy.lab.machine.cluster_node import ClusterNode
+from deploy.lab.machine.existing_node import make_existing_node
 from deploy.lab.machine.hardware import Nic
 from deploy.lab.machine.machine import Machine, Phase
 from support.daemon.inventory import Inventory
 
 PROVD = "http://192.168.1.100:8080"
 MIRROR_PORT = 9001
+WITH_PVE2 = "--with-pve2"
 
 
-async def main(directory, cards):
+def add_pve2(directory, cluster):
+    node = Machine(
+        mac="02:00:00:00:00:02",
+        ip="127.77.0.2",
+        ssh_port=22,
+        directory=directory / "pve2",
+        public_url=PROVD,
+        cluster_dir=cluster.directory,
+        on_event=print,
+    )
+    make_existing_node(node, "pve2", root_password=CLUSTER_PASSWORD)
+    with cluster.edit() as state:
+        state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve2", type="lxc")]
+    return node
+
+
+async def main(directory, arguments):
+    cards = [argument for argument in arguments if argument != WITH_PVE2]
     cluster = Cluster.create(
         directory / "cluster", first_node="pve1", ip=CLUSTER_IP, api_port=8006, root_password=CLUSTER_PASSWORD
     )
@@ -41,6 +61,10 @@ async def main(directory, cards):
             await nursery.start(
                 ClusterNode(cluster=cluster, name="pve1", ssh_port=22, say=print).run_until_off
             )
+            if WITH_PVE2 in arguments:
+                pve2 = add_pve2(directory, cluster)
+                nursery.start_soon(pve2.run_until_off)
+                await pve2.wait_phase(Phase.IDLE)
             await nursery.start(serve_files, directory, MIRROR_PORT)
             print("the lab runs")
             async for _ in presses:
