@@ -62,7 +62,7 @@ proxmox:
   #api_port: 8006
   # A web directory with the ISOs and their SHA256SUMS. Default: the one of Proxmox.
   #iso_mirror: ""
-  # Migrate a node's guests, with or without HA, before a rebuild that does not make this choice.
+  # Migrate a node's guests before its rebuild. It is the default for rebuilds that do not set `drain`.
   #drain: false
   # Let the accounts of the cluster sign in to provd. Its root@pam is an administrator.
   #sign_in: true

@@ -48,7 +48,8 @@ MERGED: dict[str, str] = {
     "replace-details": "dead-node#bring-the-node-back",
     "rescue": "dead-node",
     "restore": "data#what-comes-back",
-    "restore-guest": "troubleshooting#restore-a-guest-by-hand",
+    "restore-guest": "by-hand#restore-a-guest-by-hand",
+    "saved-files": "data#get-a-file-back",
     "scheduled-updates": "updates#scheduled-updates",
     "selftest": "add-machine#test-installation",
     "servers": "forecast#infrastructure-guests",
@@ -58,14 +59,14 @@ MERGED: dict[str, str] = {
 }
 """The names of former pages, and the `page` or `page#anchor` that has their subject."""
 TOPICS = {
-    "backup-server": "troubleshooting#a-backup-server-that-holds-its-own-backup",
-    "boot-disks": "troubleshooting#boot-disks",
-    "leave-ceph": "troubleshooting#take-a-node-out-of-ceph",
-    "lost-qdevice": "troubleshooting#the-qdevice-is-gone-too",
-    "missing-votes": "troubleshooting#more-votes-are-missing",
+    "backup-server": "by-hand#a-backup-server-that-holds-its-own-backup",
+    "boot-disks": "by-hand#boot-disks",
+    "leave-ceph": "by-hand#take-a-node-out-of-ceph",
+    "lost-qdevice": "by-hand#the-qdevice-is-gone-too",
+    "missing-votes": "by-hand#more-votes-are-missing",
     "old-volumes": "data#if-a-volume-exists-twice",
-    "small-ceph": "troubleshooting#when-ceph-is-too-small",
-    "two-dead-nodes": "troubleshooting#two-of-three-nodes-are-dead",
+    "small-ceph": "by-hand#when-ceph-is-too-small",
+    "two-dead-nodes": "by-hand#two-of-three-nodes-are-dead",
 }
 """Short names of the sections that messages recommend."""
 

@@ -1,4 +1,4 @@
-"""The file format of a backup of provd, which deploy/docs/backups.md describes.
+"""The file format of a backup of provd, which deploy/contributing/backup-format.md describes.
 
 All functions block, in bounded memory.
 """

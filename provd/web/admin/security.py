@@ -1,6 +1,6 @@
 """The security page: what is protected in this configuration, what is not, and how to change that.
 
-`deploy/docs/security.md` has the same lists for the default configuration. A test compares them.
+`deploy/docs/security.md` also lists what the default configuration does not protect. A test compares both.
 """
 
 from collections.abc import Iterator, Mapping

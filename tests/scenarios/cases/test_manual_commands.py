@@ -24,7 +24,7 @@ RUNS = (
         "notifications",
         "forecast",
         "backups",
-        "saved-files",
+        "data",
         "profile",
         "power",
         "your-tools",
@@ -74,10 +74,11 @@ async def prepare(terminal, page):
 
 
 def test_each_tutorial_and_how_to_has_commands_that_run():
-    """`owner_tools/test_two_files.py` runs those of its page, and the inventory's tests use its examples."""
+    """Other tests run those of `two-files` and `inventory`. `by-hand` has the commands of Proxmox VE."""
     teaching = {page.name for title in ("Tutorials", "How-tos") for page in chapters()[title]}
-    run_elsewhere = {"two-files", "inventory"}
-    assert {page for run in RUNS for page in run if any(commands_of(page))} == teaching - run_elsewhere
+    with_commands = {page for page in pages() if any(commands_of(page))}
+    assert with_commands == {page for run in RUNS for page in run}
+    assert teaching - with_commands == {"two-files", "inventory", "by-hand"}
 
 
 @pytest.mark.parametrize("run", RUNS, ids=lambda run: run[0])

@@ -62,7 +62,7 @@ def test_notices_every_changed_byte_and_every_cut(tmp_path):
 
 
 def test_the_script_of_the_manual_reads_a_copy(tmp_path):
-    manual = (Path(__file__).parents[4] / "deploy/docs/backups.md").read_text()
+    manual = (Path(__file__).parents[4] / "deploy/contributing/backup-format.md").read_text()
     [script] = re.findall(r"```python\n(.*?)```", manual, re.DOTALL)
     command = [sys.executable, "-c", script, written(tmp_path / "copy", b"text")]
     done = subprocess.run(command, input=TEXT.reveal().encode(), capture_output=True, check=True)

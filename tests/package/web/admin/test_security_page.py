@@ -24,15 +24,9 @@ def names(config: Config) -> set[str]:
     return {check.name for check in protected_and_exposed(config)[1]}
 
 
-def test_the_documentation_has_the_list_for_the_default_configuration(tmp_path: Path) -> None:
-    protected, exposed = protected_and_exposed(secure(tmp_path))
-    lines = [
-        *(f"- **{check.name}**: {check.message}" for check in protected),
-        "",
-        "Not protected:",
-        "",
-        *(f"- **{check.name}**: {check.message} {check.advice}" for check in exposed),
-    ]
+def test_the_documentation_lists_what_the_default_configuration_does_not_protect(tmp_path: Path) -> None:
+    _, exposed = protected_and_exposed(secure(tmp_path))
+    lines = [f"- **{check.name}**: {check.message} {check.advice}" for check in exposed]
     assert "\n".join(lines) in DOCUMENT.read_text()
 
 
