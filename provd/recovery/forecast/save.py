@@ -46,7 +46,8 @@ def save_results(
     )
     for mark in ended:
         expendable.note(change, f"{mark.label} is gone, and so is its mark as expendable.")
-    change.note(NewActivity(event=Event.FORECAST_CHECKED, message=f"Recovery forecast: {overall(shown)}."))
+    message = f"Recovery forecast: {overall(shown, change.at)}."
+    change.note(NewActivity(event=Event.FORECAST_CHECKED, message=message))
     if worse:
         change.note(
             NewActivity(event=Event.FORECAST_WORSE, message=changes.announcement(worse), level=Level.WARNING)
