@@ -15,7 +15,7 @@ from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import ClusterFailed, ProfileFailed, Reason, UpdateFailed
 from provd.domain.steps import Idle
-from provd.domain.text.wording import duration
+from provd.domain.text.wording import counted, duration
 from provd.domain.updates.packages import Updates
 from provd.domain.updates.versions import RUN_MACHINES, Lag, Versions, lags, newest
 from provd.host_os.apt import commands, version_cap
@@ -122,10 +122,13 @@ async def _catch_up(context: Context) -> str:
         obstacles = [*await _holds_and_pins(context, own, behind), *obstacles]
         await record_lags(context, behind)
         raise context.incomplete(Event.UPDATE_NOTE, _stays_behind(context.node, behind, obstacles))
-    result: str = Idle("it is not behind the other nodes")
+    compared = counted(own.versions.keys() & wanted.keys(), "Proxmox VE package")
+    result: str = Idle(f"it is not behind in the {compared} that provd compares; others may have updates")
+    if not wanted:
+        result = Idle("provd has no package versions to compare it with")
     if has_begun:
         result = f"updated to pve-manager {own.versions['pve-manager']}"
-    return f"{result}, but was not compared with {', '.join(unread)}" if unread else result
+    return f"{result}; it was not compared with {', '.join(unread)}" if unread else result
 
 
 async def record_lags(context: Context, behind: Sequence[Lag]) -> None:

@@ -57,10 +57,16 @@ async def test_a_refused_plan_is_not_installed(context):
 async def test_nodes_that_do_not_answer_are_named(context):
     context.services.admin.cluster.return_value = cluster(4, 4)
     context.services.admin.versions.side_effect = [IMAGE, SILENT, SILENT, SILENT]
-    assert (await MATCH.do(context)).endswith("but was not compared with pve3, pve4")
+    assert (await MATCH.do(context)).endswith("it was not compared with pve3, pve4")
     assert "pve3: no response; pve4: it is offline" in context.log()
     with pytest.raises(Incomplete, match="pve2: no response"):
         await MATCH.do(context)
+
+
+async def test_the_result_speaks_only_of_the_packages_that_were_compared(context):
+    context.services.admin.versions.return_value = IMAGE | {"openssl": "3.5.4-1"}
+    set_installed(context.machine.root, IMAGE | {"openssl": "3.5.1-1"})
+    assert "5 Proxmox VE packages that provd compares; others may have updates" in await MATCH.do(context)
 
 
 async def test_an_image_with_a_newer_qemu_gets_a_warning(context):
