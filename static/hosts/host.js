@@ -176,7 +176,7 @@ follow(({ event, host_id: host }) => host === id && event === "host.configured" 
 const dialogs = { "#update": "open-update", "#restart": "open-restart", "#unpin": "open-unpin", "#maintenance": "open-maintenance", "#move": "open-move", "#rebuild": "open-rebuild", "#rehearse": "open-rehearse", "#remove": "open-remove", "#inspect": "open-inspect", "#edit": "open-edit", "#profile": "open-profile", "#replace": "open-replace", "#rescue": "open-rescue", "#return": "open-return", "#wipe": "open-wipe" };
 function openLinked() {
   const wanted = byId(dialogs[location.hash]);
-  if (!wanted || wanted.closest("[hidden]")) return;
+  if (!wanted || wanted.parentElement.closest("[hidden]")) return;
   history.replaceState(null, "", location.pathname);
   wanted.click();
 }

@@ -12,6 +12,7 @@ from attrs import evolve
 from package.web import node
 from package.web.hosts.host_samples import a_host
 from package.web.page_lab import EVIL, TYPES, Page, active, end, get, host_in, html, note, register, report_of
+from package.web.stored_cluster import open_cluster, see
 from provd.domain.activity import Level, NewActivity
 from provd.domain.baremetal.hardware import Disk, Hardware, Link
 from provd.domain.checks import Result
@@ -23,7 +24,7 @@ from provd.domain.operations import Kind, Operation, Outcome
 from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.status.hosts import delay_of
-from provd.store import hosts
+from provd.store import hosts, operations
 from provd.store.baremetal import hardware
 from provd.store.database import timestamp
 from provd.store.host_changes import Change
@@ -500,3 +501,34 @@ async def test_protect_and_unprotect_by_api(parts: Parts) -> None:
     assert "Protected" in Page(await html(parts, "/")).text
     answer = await client.delete(path)
     assert (await answer.get_json())["protected"] is None
+
+
+async def test_the_operations_follow_the_status_and_the_earlier_ones_are_folded(tmp_path: Path) -> None:
+    def fail_twice(change: Change) -> None:
+        for _ in range(2):
+            update = operations.open_(change.db, hosts.get(change.db, 1), Kind.UPDATE, "me", change.at)
+            operations.close(change.db, update.id, Outcome.FAILED, Reason("no luck"), change.at)
+
+    async with open_cluster(tmp_path, 1) as parts:
+        await parts.app_state.change(fail_twice)
+        page = Page(await html(parts, "/hosts/1"))
+    assert [attributes.get("id") for tag, attributes in page.elements if tag == "section"][:2] == [
+        "status",
+        "operations",
+    ]
+    assert "1 earlier operation" in page.text
+    assert "open" not in page.by_id("earlier-operations")
+    assert page.all("data-operation") == ["4", "3", "2", "1"]
+
+
+async def test_the_menu_hides_what_does_not_apply(tmp_path: Path) -> None:
+    async def hidden_entries(host_id: int) -> set[str]:
+        buttons = (attributes for _, attributes in Page(await html(parts, f"/hosts/{host_id}")).elements)
+        return {button["id"] for button in buttons if "data-opens" in button and "hidden" in button}
+
+    async with open_cluster(tmp_path, 3) as parts:
+        await see(parts, dead=["pve3"])
+        new = await register(parts, "new", 9)
+        assert await hidden_entries(1) == {"open-boot-once", "open-replace", "open-wipe"}
+        assert "open-replace" not in await hidden_entries(3)
+        assert await hidden_entries(new.id) == {"open-boot-once"}

@@ -285,7 +285,7 @@ async def test_the_page_fragment_is_escaped(store: Store) -> None:
     assert EVIL not in drawn
     assert drawn.count("&lt;script&gt;") == 3, "the message twice, and the address"
     assert 'data-place="expected"' in drawn
-    assert ">times out in " in drawn
+    assert "data-due" not in drawn, "the status of the host has the only deadline"
     assert "style=" not in drawn
 
 
