@@ -1,5 +1,5 @@
 # For GitHub and Gitea. A push to main publishes the image as `latest`. A tag like v0.2.0 publishes the image
-# with that version, and a release with the packages. deploy/docs/install.md describes the set-up.
+# with that version, and a release with the packages. deploy/contributing/development.md has the set-up.
 name: provd
 on:
   push:

@@ -30,6 +30,7 @@ PAGE = pages()["two-files"].text
 FILES = dict(re.findall(r"```yaml\n# (\S+)\n(.*?)```", PAGE, re.DOTALL))
 _RESTART, DEFINE, *PREPARE, INSTALL, PLAN_REBUILD, REBUILD = re.findall(r"```sh\n(.*?)```", PAGE, re.DOTALL)
 START, FOLLOW = INSTALL.split("\n", 1)
+[JOURNAL] = re.findall(r"```text\n(.*?)```", pages()["install"].text, re.DOTALL)
 MS_01 = ("enp2s0f0np0", "enp2s0f1np1", "enp87s0", "enp88s0")
 """The two SFP+ ports and the two RJ45 ports."""
 SECOND_TYPE = "{display_name: NUC, boot_disk: /dev/sda, hostname_prefix: nuc}"
@@ -152,6 +153,8 @@ async def test_the_page_ends_with_a_rebuilt_node_that_has_its_guests_and_is_in_t
         guests = Cluster.open(tmp_path / "cluster").read().guests
         assert [(guest.node, guest.status) for guest in guests] == [("pve2", "running")] * 2
         await owner.logged("pve2 is in the inventory")
+        for sample in JOURNAL.splitlines():
+            await owner.logged(re.escape(sample).replace("…", ".*"))
 
 
 @needs_namespaces

@@ -16,7 +16,7 @@ ROOT = Path(__file__).parents[3]
 HOLE = "<>"
 """Stands for a value that an f-string, a template or a script inserts."""
 FLAG = r"(?<![\w-])--[a-z][\w-]*"
-HISTORY = ("changelog.md",)
+HISTORY = ("changelog.md", "older-releases.md")
 """These may use old names."""
 NO_COMMANDS = ("copy 1", "in container", "recovery key")
 """The first lines of two files, and the comment of an SSH key."""

@@ -11,7 +11,7 @@ from scenarios.compat.snapshots import FIRST, RELEASES, load, write_state
 from support.daemon.command import provd
 
 CHANGED = {"POST /api/hosts: status 400"}
-"""Lines of 0.1.0 that 0.4.7 contradicts. `deploy/docs/changelog.md` lists them."""
+"""Lines of 0.1.0 that 0.4.7 contradicts. `deploy/older-releases.md` lists them."""
 
 
 def assert_kept(file, current):
