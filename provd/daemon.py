@@ -35,6 +35,7 @@ from provd.provisioning.hosts.hardware_history import NodeHardware
 from provd.recovery.repair.late_downloads import LateDownloads
 from provd.recovery.repair.old_systems import OldSystems
 from provd.status.alerts import findings_of
+from provd.status.late_boots import log_late_boots
 from provd.store import activity
 from provd.store.background import keep_running, keep_serving, reporting_errors
 from provd.store.background_jobs.registry import ScheduledJob
@@ -150,6 +151,7 @@ async def run_parts(
         services.start_soon(running, "the activity log", parts.app_state.serve)
         services.start_soon(running, "the boot progress", parts.baremetal.boot_tracker.serve)
         services.start_soon(running, "the reset of hanging machines", parts.baremetal.network_start.watch)
+        services.start_soon(running, "the log of late boots", partial(log_late_boots, parts))
         files = ServedFiles(
             parts.baremetal.installer_access,
             parts.baremetal.tool_starter.tool_access,
@@ -159,9 +161,9 @@ async def run_parts(
             partial(image_server.serve, files, parts.baremetal.downloads), [listeners.images]
         )
         await services.start(serving, "the image server", images)
+        services.start_soon(running, "the record of boot loaders", parts.baremetal.loader_records.serve)
         if config.pxe.enabled:
             services.start_soon(running, "the search for shim", parts.baremetal.shim_finder.serve)
-            services.start_soon(running, "the record of boot loaders", parts.baremetal.loader_records.serve)
             network_boot = partial(
                 boot_servers.serve,
                 config,

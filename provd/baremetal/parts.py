@@ -69,6 +69,7 @@ class BaremetalParts:
             installer_url=config.proxmox.installer_url or config.server.image_url,
             own_images=not config.proxmox.installer_url,
             pxe=config.pxe.enabled,
+            pxe_trouble=lambda: boot.trouble,
             downloading=lambda host_id: downloads.is_downloading(host_id),  # Each of the two needs the other.
             kernel_arguments=core.server_types.installer_arguments,
             boot_choice=core.server_types.boot_choice,
@@ -105,10 +106,12 @@ class BaremetalParts:
             downloads=downloads,
             image_jobs=image_jobs,
             image_samples=ImageSamples(config.server.image_url, ImageFiles(config.paths.images_dir)),
-            deadlines=HostDeadlines(config, core.server_types, app_state),
+            deadlines=HostDeadlines(config, core.server_types, app_state, boot_tracker.final_diagnosis),
             protection=Protection(proxmox.connection.own_guest),
         )
-        engine.services.add(loader_records, parts.network_start, parts.deadlines, parts.protection)
+        engine.services.add(
+            loader_records, boot_tracker, parts.network_start, parts.deadlines, parts.protection
+        )
         return parts
 
 

@@ -66,6 +66,6 @@ def _was_interrupted(db: Db, operation_id: OperationId) -> bool:
     """Whether the owner has cancelled the operation before its boot showed any trouble."""
     with suppress(NotFound):
         is_cancelled = operations.get(db, operation_id).outcome is Outcome.CANCELLED
-        troubles = [Event.BOOT_MISSING_HOP, Event.BOOT_DIRECT]
+        troubles = [Event.BOOT_MISSING_HOP, Event.BOOT_DIRECT, Event.HOST_OLD_SYSTEM_BOOTED]
         return is_cancelled and not activity.has_in(db, operation_id, troubles)
     return False

@@ -95,9 +95,10 @@ def notes(client: Client, operation: views.OperationView) -> list[str]:
             return [f"Enter the cluster's password: provd operation password {operation['id']}"]
         case "paused":
             return [f"Paused: {operation['paused']}. To continue: provd operation resume {operation['id']}"]
-        case "late":
+        case "late" | "refused":
             late = client.get(f"/api/hosts/{host['id']}/lateness", returns=views.DelayView)
-            return ["This takes longer than usual.", *(reason["message"] for reason in late["reasons"])]
+            first = "It waits for you." if host["attention"] == "refused" else "This takes longer than usual."
+            return [first, *(reason["message"] for reason in late["reasons"])]
     return [f"Waiting for {host['expected']}"] if host["expected"] else []
 
 

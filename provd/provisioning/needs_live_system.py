@@ -5,17 +5,12 @@ from datetime import datetime
 from attrs import frozen
 
 from provd.baremetal.images.installer_access import InstallerAccess
-from provd.baremetal.power.control import BY_HAND
-from provd.baremetal.progress.timeline import MILESTONES, SILENT_LIVE_SYSTEM
 from provd.config.server_types import ServerTypes
-from provd.domain.activity import Event
-from provd.domain.errors import Conflict, Reason
-from provd.domain.hosts import Host, OperationId
-from provd.domain.lifecycle import State
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host
 from provd.domain.provisioning.boot_mode import BootChoice, edit_command
-from provd.store import activity, images
+from provd.store import images
 from provd.store.database import Db
-from provd.store.host_changes import AppState
 from provd.store.images import Image
 
 
@@ -72,14 +67,6 @@ def without_inspection(host: str, *, registration: str = "") -> str:
     )
 
 
-async def no_report(app_state: AppState, operation_id: OperationId, until: datetime) -> Reason:
-    """Return why the live system has not reported by `until`: it got stuck, or was never loaded."""
-    await app_state.write_pending()
-    by = f"by {until:%Y-%m-%d %H:%M} UTC"
-    if app_state.store.read(lambda db: activity.has_in(db, operation_id, [Event.BOOT_LIVE_SYSTEM])):
-        cause = f"The machine has downloaded the live system, but that did not report {by}."
-        return Reason(cause, advice=[f"Check the machine's screen. {SILENT_LIVE_SYSTEM}."])
-    return Reason(
-        f"The machine did not boot the live system {by}.",
-        advice=[MILESTONES[State.PXE_READY].check, f"Then start again, and {BY_HAND}."],
-    )
+def no_report(until: datetime) -> str:
+    """Return the sentence for a live system that has not reported in time."""
+    return f"No live system has reported by {until:%Y-%m-%d %H:%M} UTC."

@@ -9,6 +9,7 @@ from attrs import evolve
 
 from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.baremetal.progress.timeline import MILESTONES
+from provd.baremetal.pxe.boot_progress import BootTracker
 from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.cluster.drain.restart import restart_of
@@ -16,7 +17,7 @@ from provd.cluster.way_back.old_system import PROBE_SECONDS
 from provd.domain.activity import Event, Level
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.baremetal.rehearsal import Rehearsal
-from provd.domain.errors import CannotInstall, ClusterFailed, HostKeyMismatch
+from provd.domain.errors import CannotInstall, ClusterFailed, HostKeyMismatch, Reason
 from provd.domain.lifecycle import State
 from provd.domain.text.wording import duration
 from provd.host_os.apt.run import update_progress
@@ -57,14 +58,15 @@ async def _reach_installer(context: Context) -> str:
     async with trio.open_nursery() as nursery:
         if context.departure is None and not _record(context).has_result:
             nursery.start_soon(context.services[NetworkStart].run, context.host_id)
-        problem = await _wait_for_result(context)
+        failure = await _wait_for_result(context) or Reason()
         nursery.cancel_scope.cancel(reason="the boot is over")
     await context.app_state.write_pending()
     has_booted = context.store.read(lambda db: activity.has_in(db, context.operation.id, _LOADED))
     loader = context.services[LoaderRecords].of(context.host).description if has_booted else ""
 
     def end(change: Change) -> None:
-        rehearsals.advance(change.db, context.operation.id, lambda before: evolve(before, problem=problem))
+        fail = partial(evolve, problem=failure.cause, advice=failure.advice)
+        rehearsals.advance(change.db, context.operation.id, fail)
         rehearsals.put(
             change.db,
             context.operation.id,
@@ -78,7 +80,7 @@ async def _reach_installer(context: Context) -> str:
             Event.REHEARSAL_REACHED, "the installer has asked for its answer file, and got none"
         )
     if not (record.asked_at and record.can_reboot) and not await _why_in_old_system(context):
-        first = record.problem or "The installer waits in a shell."
+        first = " ".join([record.problem, *record.advice[:1]]) or "The installer waits in a shell."
         await context.report(Event.REHEARSAL_RESET_NEEDED, f"{first} {_reset_advice(context)}", Level.WARNING)
     return record.problem
 
@@ -88,13 +90,13 @@ def _reset_advice(context: Context) -> str:
 
 
 def _state_of_boot(context: Context) -> State:
-    """Return the state in which a rebuild would be, whose deadline and advice apply."""
+    """Return the state in which a rebuild would be, whose deadline applies."""
     has_fetched = context.store.read(lambda db: has_fetched_script(db, context.operation.id))
     return State.PXE_BOOTED if has_fetched else State.PXE_READY
 
 
-async def _wait_for_result(context: Context) -> str:
-    """Wait until the machine has reported a result. Return a sentence if it will not."""
+async def _wait_for_result(context: Context) -> Reason | None:
+    """Wait until the machine has reported a result. Return why if it will not."""
     since: dict[State, float] = {}
     while not _record(context).has_result:
         if problem := await _why_in_old_system(context):
@@ -102,24 +104,34 @@ async def _wait_for_result(context: Context) -> str:
         state = _state_of_boot(context)
         allowed = context.services[HostDeadlines].seconds_allowed(context.host, state) or 0
         if trio.current_time() - since.setdefault(state, trio.current_time()) > allowed:
-            return f"Timed out after {duration(allowed)} waiting for {MILESTONES[state].expected}."
+            timeout = f"Timed out after {duration(allowed)} waiting for {MILESTONES[state].expected}."
+            return _with_diagnosis(context, timeout)
         await trio.sleep(POLL_SECONDS)
-    return ""
+    return None
 
 
-async def _why_in_old_system(context: Context) -> str:
-    """Return a sentence if the node runs its own system, and is not about to reboot."""
+def _with_diagnosis(context: Context, problem: str, *, runs_old_system: bool = False) -> Reason:
+    """Add why the boot is stuck. Call it at once, because the node's later boots are sent to its disk."""
+    tracker = context.services[BootTracker]
+    diagnosis = tracker.final_diagnosis(context.host, context.operation, runs_old_system=runs_old_system)
+    return Reason(f"{problem} {diagnosis.cause}", advice=diagnosis.advice)
+
+
+async def _why_in_old_system(context: Context) -> Reason | None:
+    """Return why the node runs its own system, if it does and is not about to reboot."""
     if context.departure is None or (before := update_progress(context).before_restart) is None:
-        return ""
+        return None
     with suppress(ClusterFailed, HostKeyMismatch), trio.move_on_after(PROBE_SECONDS):
         progress = await restart_of(context).progress()
         if progress.boot_id != before.boot_id:
+            problem = f"{context.node} has started its own system instead of the installer."
             if _state_of_boot(context) is State.PXE_BOOTED:
-                return f"{context.node} came back before provd had accepted a request of its installer."
-            return f"{context.node} has started its own system instead of the installer."
+                problem = f"{context.node} came back before provd had accepted a request of its installer."
+            return _with_diagnosis(context, problem, runs_old_system=True)
         if progress.refusal or not progress.has_begun:
-            return f"{context.node} was not rebooted, because {progress.refusal or 'it got no request'}."
-    return ""
+            why = progress.refusal or "it got no request"
+            return Reason(f"{context.node} was not rebooted, because {why}.")
+    return None
 
 
 async def _report(context: Context) -> None:
@@ -129,13 +141,7 @@ async def _report(context: Context) -> None:
         await context.report(Event.REHEARSAL_FINDING, f"{title}: {finding}")
     if record.problem:
         boot = context.store.read(lambda db: describe_boot(db, context.operation.id))
-        was_refused = context.departure is not None and update_progress(context).before_restart is None
-        advice = (
-            []
-            if record.asked_at or was_refused
-            else [context.services[HostDeadlines].advice(context.host, _state_of_boot(context))]
-        )
-        raise CannotInstall(record.problem, evidence=[boot, "Nothing was erased."], advice=advice)
+        raise CannotInstall(record.problem, evidence=[boot, "Nothing was erased."], advice=record.advice)
 
 
 REBOOT_INTO_PXE = evolve(reboot.RESTART_NODE, do=partial(reboot.request_reboot, prepare_boot=_select_pxe))

@@ -30,7 +30,7 @@ from provd.recovery.failback.alerts import of_rescued
 from provd.recovery.repair.label import repair_label
 from provd.recovery.rescue.alerts import of_missing_replicas
 from provd.status import own_checks
-from provd.status.hosts import attention_of, displayed_host
+from provd.status.hosts import attention_of, delay_of, displayed_host
 from provd.store import activity, hosts, operations, unfinished_steps
 from provd.store.cluster import paused_replication, way_back
 from provd.store.database import Db, now
@@ -45,6 +45,7 @@ _WAITS: Mapping[str | None, str] = {
     "machine": "waits until you confirm the machine",
     "disks": "waits until you select the disks to erase",
     "password": "waits for the cluster's root password",
+    "refused": "waits for you",
     "late": "takes longer than usual",
 }
 _DAMAGE: Mapping[State | None, str] = {
@@ -134,6 +135,9 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
                 command=f"provd operation show {operation.id}",
             )
             message = f"Operation {operation.id} of {host.hostname} {_WAITS[attention]}."
+            if attention != "password" and (diagnosis := delay_of(parts, host, operation).diagnosis):
+                message = f"{message} {diagnosis.cause}"
+                action = evolve(action, advice=diagnosis.next_step)
             yield Alert(name=str(attention), message=message, action=action, host=host, event=None)
         elif operation is None and attention == "failed":
             yield parts.store.read(partial(_failed, host=host))

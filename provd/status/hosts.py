@@ -5,22 +5,21 @@ from typing import Literal
 
 from attrs import evolve
 
-from provd.domain.activity import Event
 from provd.domain.baremetal.identity import Question
-from provd.domain.hosts import Discovery, Host, HostId
+from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
 from provd.parts import Parts
-from provd.provisioning.progress.delays import ON_TIME, Delay, Evidence, LikelyCause, assess_delay
+from provd.provisioning.progress.delays import ON_TIME, Delay, Timing, assess_delay
 from provd.store import activity, unfinished_steps
 from provd.store.baremetal import disk_selections, identities, wipes
-from provd.store.cluster import departures, maintenance
+from provd.store.cluster import maintenance
 from provd.store.database import Db, now
 
-Attention = Literal["failed", "paused", "machine", "disks", "password", "late", "leftovers", "maintenance"]
+Attention = Literal[
+    "failed", "paused", "machine", "disks", "password", "refused", "late", "leftovers", "maintenance"
+]
 """The reasons why a host can need the operator's attention."""
-
-_BOOTS = (Event.HOST_OLD_SYSTEM_BOOTED, Event.HOST_SCRIPT_FETCHED)
 
 
 def question_of(parts: Parts, host: Host) -> Question | None:
@@ -56,38 +55,27 @@ def unresolved_hosts(db: Db) -> Mapping[HostId, Attention]:
 
 
 def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
-    """Return whether the host's operation takes longer than usual, and the likely causes.
+    """Return the diagnosis if the host's operation is stuck, or takes longer than usual.
 
     An operation that is paused, or waits for a choice of machine or disks, is on time.
     """
     allowed = parts.baremetal.deadlines.seconds_allowed(host, host.state)
-    if operation is None or operation.paused or allowed is None or question_of(parts, host) is not None:
+    if operation is None or operation.paused or question_of(parts, host) is not None:
         return ON_TIME
-    if _asks_for_disks(parts, host):
+    if _asks_for_disks(parts, host) or (allowed is None and not parts.app_state.offers_installer(host)):
         return ON_TIME
-    if host.state in (State.PXE_READY, State.PXE_BOOTED):
-        boots = parts.store.read_cached(activity.milestones, operation.id, _BOOTS)
-        if boots and boots[-1].event == Event.HOST_OLD_SYSTEM_BOOTED:
-            return Delay(late=True, reasons=(LikelyCause(f"{boots[-1].message}.", boots[-1].at),))
-    lock = parts.store.read_cached(departures.lock_holder)
+    tracker = parts.baremetal.boot_tracker
+    seen = tracker.observed(host, operation)
     return assess_delay(
-        Evidence(
-            state=host.state,
+        evolve(seen, cluster_trouble=parts.monitoring.cluster_monitor.trouble),
+        Timing(
             since=host.state_since,
             now=now(),
             usual=parts.provisioning.usual_times.usual(host, operation),
             allowed=allowed,
-            boot=parts.baremetal.boot_tracker.boot_of(host.mac),
-            last=parts.baremetal.boot_tracker.last_of(host.mac),
-            downloading=parts.baremetal.downloads.is_downloading(host.id),
-            hears_dhcp=parts.config.pxe.enabled,
-            own_images=not parts.config.proxmox.installer_url,
-            left_alone=host.options.discovery is Discovery.OFF,
-            public_url=parts.config.server.public_url,
-            other_change=lock if lock is not None and lock.operation_id != operation.id else None,
-            cluster_trouble=parts.monitoring.cluster_monitor.trouble,
-            advice=parts.baremetal.deadlines.advice(host, host.state),
-        )
+            boot=tracker.boot_of(host.mac) if seen.is_booting and seen.reached is not None else None,
+            is_downloading=parts.baremetal.downloads.is_downloading(host.id),
+        ),
     )
 
 
@@ -128,4 +116,7 @@ def attention_of(parts: Parts, host: Host, operation: Operation | None) -> Atten
         return "disks"
     if lacks_password(parts, host, operation):
         return "password"
-    return "late" if delay_of(parts, host, operation).late else None
+    delay = delay_of(parts, host, operation)
+    if delay.is_refused:
+        return "refused"
+    return "late" if delay.late else None

@@ -27,6 +27,8 @@ OLDEST_RELEASE = (8, 4)
 ASSUMED_RELEASE = (9, 2)
 """The release that is assumed if that of the installer is unknown."""
 
+NO_MANAGEMENT_NIC = "the machine has no management NIC"
+
 Table = dict[str, object]
 
 
@@ -92,16 +94,10 @@ def _management_link(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> L
     present = ", ".join(one_line(f"{link.name} ({link.mac})", 60) for link in machine.links[:16])
     advice = ""
     if plan.management_nic:
-        advice = (
-            f". Correct management_nic in its server type, or remove this optional key to use {mac}. "
-            "Then reboot the machine"
-        )
+        advice = f". Correct management_nic in its server type, or remove this optional key to use {mac}"
     elif plan.management_mac:
         advice = ". The installer may lack its driver: name another NIC as management_nic in its server type"
-    raise CannotInstall(
-        f"the machine has no management NIC {plan.management_nic or mac}{advice}. "
-        f"Its network links: {present or 'none'}"
-    )
+    raise CannotInstall(f"{NO_MANAGEMENT_NIC} {plan.management_nic or mac}, only {present or 'none'}{advice}")
 
 
 def _global(plan: InstallPlan) -> Table:

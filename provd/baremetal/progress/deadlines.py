@@ -1,14 +1,15 @@
 """How long an operation waits in each state of its host."""
 
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from datetime import datetime, timedelta
 
 import trio
 from attrs import define, field
 
-from provd.baremetal.progress.timeline import MILESTONES, BootFacts, original_advice, what_to_check
+from provd.baremetal.progress.diagnosis import Diagnosis
+from provd.baremetal.progress.timeline import MILESTONES
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
 from provd.domain.disks.selection import DECISION_SECONDS
@@ -37,7 +38,14 @@ class RunningWait:
 class HostDeadlines:
     """Limits how long a host may stay in each state, as its server type or else the configuration says."""
 
-    def __init__(self, config: Config, server_types: ServerTypes, app_state: AppState) -> None:
+    def __init__(
+        self,
+        config: Config,
+        server_types: ServerTypes,
+        app_state: AppState,
+        final_diagnosis: Callable[[Host, Operation], Diagnosis],
+    ) -> None:
+        self._final_diagnosis = final_diagnosis
         self._config = config
         self._server_types = server_types
         self._app_state = app_state
@@ -65,33 +73,24 @@ class HostDeadlines:
         finally:
             self._running.discard(running)
         if running.scope.cancelled_caught:
-            milestone = MILESTONES[state]
+            expected = MILESTONES[state].expected
             host = self._app_state.host(host_id)
             end = host.armed_until
-            advice = [self.advice(host, state)]
+            timeout = f"Timed out after {duration(running.seconds)} waiting for {expected}."
             if end is not None and end <= now():
-                raise DeadlinePassed(
+                timeout = (
                     f"The installer was offered until {end:%Y-%m-%d %H:%M} UTC, and provd still waited for "
-                    f"{milestone.expected}.",
-                    advice=advice,
+                    f"{expected}."
                 )
-            raise DeadlinePassed(
-                f"Timed out after {duration(running.seconds)} waiting for {milestone.expected}.",
-                advice=advice,
-            )
+            raise self.passed(host, timeout)
 
-    def advice(self, host: Host, state: State) -> str:
-        """Return what to check if the host stays in `state` for too long."""
-        elsewhere = self._config.proxmox.installer_url
-        setting = BootFacts(
-            public_url=self._config.server.public_url,
-            installer_url=elsewhere or self._config.server.image_url,
-            own_images=not elsewhere,
-            memory_mib=host.memory_mib,
-            arguments=self._server_types.installer_arguments(host),
-            way_out=original_advice(host, self._server_types.boot_choice(host)),
-        )
-        return what_to_check(state, setting)
+    def passed(self, host: Host, timeout: str) -> DeadlinePassed:
+        """Return the error for a wait that has ended in vain: the sentence `timeout`, and the diagnosis."""
+        operation = self._app_state.store.read(lambda db: operations.active_on(db, host.id))
+        if operation is None:
+            return DeadlinePassed(timeout)
+        diagnosis = self._final_diagnosis(host, operation)
+        return DeadlinePassed(f"{timeout} {diagnosis.cause}", advice=diagnosis.advice)
 
     def update(self) -> None:
         """Recompute the deadlines of all running waits, after changed server types or a disk question."""

@@ -17,20 +17,16 @@ from datetime import datetime, timedelta
 import trio
 from attrs import Factory, define, evolve, frozen
 
-from provd.baremetal.progress.timeline import (
-    LOOPS,
-    BootFacts,
-    ExpectedContact,
-    expected_after,
-    original_advice,
-)
+from provd.baremetal.progress.diagnosis import LOOP_BOOTS, BootFacts, Diagnosis, Observed, diagnose
+from provd.baremetal.progress.observation import observe
+from provd.baremetal.progress.timeline import ExpectedContact, expected_after
 from provd.baremetal.pxe.discovered_machines import DiscoveredMachines
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.baremetal.machine_contacts import BootContact, Hop
+from provd.domain.baremetal.machine_contacts import FIRST_HOPS, BootContact, Hop, TimedContact
 from provd.domain.errors import StoreUnavailable
 from provd.domain.hosts import Discovery, Host, HostId, Mac, OperationId
 from provd.domain.lifecycle import Boots
-from provd.domain.operations import Kind
+from provd.domain.operations import Kind, Operation
 from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.text.untrusted_json import one_line
 from provd.store import hosts, operations
@@ -47,8 +43,6 @@ REPEATED_SECONDS = 60.0
 NEW_BOOT_SECONDS = 300.0
 """A machine that repeats a first step after a longer pause was rebooted."""
 
-LOOP_BOOTS = 3
-"""A second boot of the live system is normal after a reset, or after a choice of disks."""
 MACHINES = 512
 """The most machines to track."""
 CONTACTS = 64
@@ -57,24 +51,12 @@ CONTACTS = 64
 HOST_LINES = 40
 HOST_LINE_SECONDS = 20.0
 
-
-FIRST_HOPS = frozenset({Hop.DISCOVER, Hop.BOOT_SERVER, Hop.SHIM, Hop.LOADER, Hop.IPXE, Hop.SCRIPT})
-"""The steps that can start a boot. Later ones may repeat within one boot, because iPXE tries again."""
-
 REPORTED_ELSEWHERE = frozenset({Hop.SCRIPT, Hop.ANSWER, Hop.REPORT, Hop.PHONE_HOME})
 """The steps that change the host's state. The code that changes it logs them in the same transaction."""
 
-_ONLY_ERASE = (Kind.WIPE, Kind.DECOMMISSION)
+_WITHOUT_INSTALLER = (Kind.WIPE, Kind.DECOMMISSION, Kind.INSPECTION)
 
 ORDER = {hop: place for place, hop in enumerate(Hop)}
-
-
-@frozen(kw_only=True)
-class TimedContact:
-    """A contact from a booting machine, with its time."""
-
-    contact: BootContact
-    at: datetime
 
 
 @frozen(kw_only=True)
@@ -196,13 +178,14 @@ class BootTracker:
         installer_url: str,
         own_images: bool,
         pxe: bool = True,
+        pxe_trouble: Callable[[], str] = str,
         downloading: Callable[[HostId], bool] = lambda host_id: False,
         kernel_arguments: Callable[[Host], tuple[str, ...]] = lambda host: (),
         boot_choice: Callable[[Host], BootChoice] = lambda host: BootChoice.AUTO,
     ) -> None:
         """`own_images`: provd serves kernel, initrd and ISO. `pxe`: it answers DHCP and TFTP.
 
-        `downloading`: whether a host downloads one of these files now.
+        `pxe_trouble`: why it cannot answer them now. `downloading`: whether a host downloads a file now.
         """
         self.expected_hops: tuple[Hop, ...] = (
             *((Hop.DISCOVER, Hop.LOADER, Hop.IPXE) if pxe else ()),
@@ -216,6 +199,8 @@ class BootTracker:
         self._public_url = public_url
         self._installer_url = installer_url
         self._own_images = own_images
+        self._pxe = pxe
+        self._pxe_trouble = pxe_trouble
         self._kernel_arguments = kernel_arguments
         self._boot_choice = boot_choice
         self._downloading = downloading
@@ -328,6 +313,33 @@ class BootTracker:
             missing=machine.boot.missing.get(machine.boot.latest),
         )
 
+    def observed(self, host: Host, operation: Operation) -> Observed:
+        """Return what provd has offered the host's machine in this operation, and has seen of it."""
+        offer = BootFacts(
+            hostname=host.hostname,
+            mac=host.mac,
+            public_url=self._public_url,
+            installer_url=self._installer_url,
+            own_images=self._own_images or operation.kind in _WITHOUT_INSTALLER,
+            hears_dhcp=self._pxe,
+            pxe_trouble=self._pxe_trouble(),
+            discovery=host.options.discovery or Discovery.OFFER,
+            loader=host.options.loader,
+            memory_mib=host.memory_mib,
+            arguments=self._kernel_arguments(host),
+            boot_choice=self._boot_choice(host),
+            installs=operation.kind not in _WITHOUT_INSTALLER,
+            is_test=host.is_test,
+        )
+        return observe(self._app_state.store, host, operation, offer, self.last_of(host.mac))
+
+    def final_diagnosis(
+        self, host: Host, operation: Operation, *, runs_old_system: bool = False
+    ) -> Diagnosis:
+        """Return why the machine is stuck, for the failure that ends its operation."""
+        seen = self.observed(host, operation)
+        return diagnose(evolve(seen, has_ended=True, runs_old_system=runs_old_system or seen.runs_old_system))
+
     # --- recording ---
 
     def _host_of(self, mac: Mac) -> Host | None:
@@ -355,7 +367,7 @@ class BootTracker:
         hop = seen.contact.hop
         if host is None or not self._is_offered_installer(host) or hop in machine.boot.missing:
             return
-        expectation = expected_after(hop, self._setting(host))
+        expectation = expected_after(hop, own_images=self._own_images)
         if expectation is None:
             return
         if before is not None and before.after is hop and expectation.from_first:
@@ -372,15 +384,8 @@ class BootTracker:
         machine.live_boots = machine.live_boots + 1 if machine.live_operation == operation.id else 1
         machine.live_operation = operation.id
         if machine.live_boots == LOOP_BOOTS:
-            way_out = "" if operation.kind in _ONLY_ERASE else self._setting(host).way_out
-            self._app_state.note_soon(
-                NewActivity(
-                    event=Event.BOOT_MISSING_HOP,
-                    message=". ".join(filter(None, [f"the machine {LOOPS}", way_out])),
-                    level=Level.WARNING,
-                    host_id=host.id,
-                )
-            )
+            seen = evolve(self.observed(host, operation), live_boots=LOOP_BOOTS)
+            self._app_state.note_soon(_warning(host, diagnose(seen)))
 
     def _is_offered_installer(self, host: Host) -> bool:
         """Whether the host would boot the installer now, and has an active operation."""
@@ -389,26 +394,13 @@ class BootTracker:
             and self._app_state.store.read(lambda db: operations.active_on(db, host.id)) is not None
         )
 
-    def _setting(self, host: Host) -> BootFacts:
-        """Return the URLs and host options that determine the next boot step and its warning."""
-        return BootFacts(
-            public_url=self._public_url,
-            installer_url=self._installer_url,
-            own_images=self._own_images,
-            discovery=host.options.discovery or Discovery.OFFER,
-            loader=host.options.loader,
-            memory_mib=host.memory_mib,
-            arguments=self._kernel_arguments(host),
-            way_out=original_advice(host, self._boot_choice(host)),
-        )
-
     # --- logging ---
 
     async def _report_missing(self, mac: Mac) -> None:
         """Log a warning that a machine's next boot step is overdue, and send its host to `stopped`.
 
-        Does nothing if the installer is withdrawn. Extends the deadline while the machine downloads, or waits
-        for an operator to select a disk.
+        Does nothing if the installer is withdrawn, or if provd has refused the machine. Extends the deadline
+        while the machine downloads, or waits for an operator to select a disk.
         """
         machine = self._machines[mac]
         watch = machine.watch
@@ -420,13 +412,17 @@ class BootTracker:
         if waits or self._downloading(host.id):
             machine.watch = evolve(watch, due=trio.current_time() + watch.expectation.seconds, since=now())
             return
-        message = watch.expectation.missing(self._setting(host))
+        operation = self._app_state.store.read(lambda db: operations.active_on(db, host.id))
+        assert operation is not None, "the installer is offered"
+        seen = self.observed(host, operation)
+        if seen.refusal:
+            return
+        diagnosis = diagnose(seen)
         machine.boot.missing[watch.after] = MissingContact(
-            after=watch.after, next=watch.expectation.next, message=message, at=now()
+            after=watch.after, next=watch.expectation.next, message=str(diagnosis), at=now()
         )
-        await self._app_state.note(
-            NewActivity(event=Event.BOOT_MISSING_HOP, message=message, level=Level.WARNING, host_id=host.id)
-        )
+        if not seen.runs_old_system:  # That was logged with the same diagnosis.
+            await self._app_state.note(_warning(host, diagnosis))
         with suppress(trio.WouldBlock):
             self._stopped.send_nowait(host)
 
@@ -443,3 +439,9 @@ class BootTracker:
                 level=Level.WARNING,
             )
         )
+
+
+def _warning(host: Host, diagnosis: Diagnosis) -> NewActivity:
+    return NewActivity(
+        event=Event.BOOT_MISSING_HOP, message=str(diagnosis), level=Level.WARNING, host_id=host.id
+    )

@@ -7,7 +7,7 @@ from functools import partial
 import trio
 from attrs import evolve, field, frozen
 
-from provd.domain.baremetal.boot_loaders import LoaderRecord
+from provd.domain.baremetal.boot_loaders import LoaderRecord, Refusal
 from provd.domain.baremetal.live_attempt import LiveAttempt
 from provd.domain.baremetal.machine_contacts import BootContact
 from provd.domain.errors import StoreUnavailable
@@ -46,6 +46,10 @@ class LoaderRecords:
     def set_live_attempt(self, host: Host, attempt: LiveAttempt | None) -> None:
         """Record how the machine's last boot of the live system has gone."""
         self._put(host, evolve(self.of(host), live_attempt=attempt))
+
+    def set_refusal(self, host: Host, refusal: Refusal | None) -> None:
+        """Record why the machine's installer got no answer file, or that it got one."""
+        self._put(host, evolve(self.of(host), refusal=refusal))
 
     def _put(self, host: Host, record: LoaderRecord) -> None:
         if record != self.of(host):

@@ -7,6 +7,8 @@ import trio
 from attrs import evolve
 
 from provd.baremetal.progress.deadlines import HostDeadlines
+from provd.baremetal.progress.diagnosis import diagnose
+from provd.baremetal.pxe.boot_progress import BootTracker
 from provd.cluster.final_backup.back_up import GuestChanged, require_guests_off
 from provd.cluster.last_node.steps import old_system_runs, while_old_system_is_off
 from provd.cluster.way_back import old_system
@@ -120,9 +122,6 @@ async def _watch_api(context: Context) -> None:
 
 
 async def _report(context: Context) -> None:
-    message = (
-        f"{context.node} runs its old system instead of the installer. Reboot it, and choose PXE boot "
-        f"in its boot menu; what you change on that system now is lost then. "
-        f"Or run `provd operation cancel {context.operation.id}`, and it keeps that system"
-    )
-    await context.report(Event.HOST_OLD_SYSTEM_BOOTED, message, Level.WARNING)
+    seen = context.services[BootTracker].observed(context.host, context.operation)
+    diagnosis = diagnose(evolve(seen, runs_old_system=True))
+    await context.report(Event.HOST_OLD_SYSTEM_BOOTED, str(diagnosis), Level.WARNING)

@@ -5,12 +5,21 @@ from typing import Self
 
 from attrs import evolve, frozen
 
+from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.live_attempt import LiveAttempt
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 
 # shim loads GRUB by this name, from its own directory.
 SHIM = "shimx64.efi"
 GRUB = "grubx64.efi"
+
+
+@frozen(kw_only=True)
+class Refusal:
+    """Why the machine's installer got no answer file, with the network cards that it has reported."""
+
+    reason: str
+    links: tuple[Link, ...]
 
 
 @frozen(kw_only=True)
@@ -30,6 +39,8 @@ class LoaderRecord:
     working_build: str = ""
     """The build of iPXE that has last fetched a boot script."""
     live_attempt: LiveAttempt | None = None
+    refusal: Refusal | None = None
+    """The result of its last request for an answer file, unless it got one."""
 
     @property
     def description(self) -> str:

@@ -1,5 +1,6 @@
 """The contacts of a machine between power-on and its new system."""
 
+from datetime import datetime
 from enum import StrEnum
 
 from attrs import frozen
@@ -32,6 +33,10 @@ class Hop(StrEnum):
     PHONE_HOME = "phone_home"
 
 
+FIRST_HOPS = frozenset({Hop.DISCOVER, Hop.BOOT_SERVER, Hop.SHIM, Hop.LOADER, Hop.IPXE, Hop.SCRIPT})
+"""The steps that can start a boot. Later ones may repeat within one boot, because iPXE tries again."""
+
+
 @frozen(kw_only=True)
 class BootContact:
     """A machine reached `hop`. `message` is one sentence without the machine's name."""
@@ -49,3 +54,11 @@ class BootContact:
     """Its manufacturer and model, if known from this contact."""
     loader: str = ""
     """The file name of the boot loader that it has requested, or of GRUB if that asks for its script."""
+
+
+@frozen(kw_only=True)
+class TimedContact:
+    """A contact from a booting machine, with its time."""
+
+    contact: BootContact
+    at: datetime

@@ -27,6 +27,8 @@ class Rehearsal:
     """The model of the machine."""
     problem: str = ""
     """Why a rebuild would fail, as a sentence."""
+    advice: tuple[str, ...] = ()
+    """What to do about a boot that got stuck."""
 
     @property
     def has_result(self) -> bool:

@@ -24,7 +24,7 @@ from provd.domain.disks.names import family
 from provd.domain.disks.selection import DECISION_SECONDS, DiskList, DiskSelection
 from provd.domain.errors import CannotInstall, Conflict, Invalid, MachineRefused
 from provd.domain.failures import NoPlan
-from provd.domain.hosts import Host, OperationId
+from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.recovery.failback import UnusedVolume
 from provd.provisioning.callbacks.active_host import ActiveHost
@@ -55,7 +55,9 @@ class DiskReports:
     plan_of: Callable[[Host], InstallPlan | NoPlan]
     _lists: RateLimit = Factory(lambda: RateLimit(burst=20, seconds=5))
     """Limits the writes, because machines can send any number of lists."""
-    _warnings: RateLimit = Factory(lambda: RateLimit(burst=1, seconds=600))
+    _warnings: RateLimit = Factory(lambda: RateLimit(burst=5, seconds=600))
+    _withheld: dict[HostId, str] = Factory(dict)
+    """The last logged reason why the present boot of each host gets no order to erase."""
 
     def selection(self, db: Db, active: ActiveHost) -> DiskSelection:
         """Return the operation's stored selection of disks to erase, or derive one from the install plan.
@@ -79,6 +81,7 @@ class DiskReports:
 
     async def restarted(self, active: ActiveHost) -> None:
         """Mark the reported disk lists as outdated after a reboot, because kernel names can change."""
+        self._withheld.pop(active.host.id, None)
         await self._update(active, DiskSelection.after_restart)
 
     async def inspected(self, active: ActiveHost, body: bytes) -> str:
@@ -109,15 +112,19 @@ class DiskReports:
         if selection.pending and info.read_only:
             return INSTALL
         if selection.pending and (problem := _missing_card(plan, info)):
-            if self._warnings.allows(active.operation.id):
-                await self.app_state.change(
-                    lambda change: _note(
-                        change, active.host, Event.MACHINE_TURNED_AWAY, problem, Level.WARNING
-                    )
-                )
+            await self.withhold(active, problem)
             return WAIT
         order, disks = (ERASE, selection.pending) if selection.pending else (INSTALL, selection.erased)
         return " ".join([order, *(disk.device for disk in disks)])
+
+    async def withhold(self, active: ActiveHost, problem: str) -> None:
+        """Log why the live system gets no order to erase, once in each boot: it keeps asking."""
+        message = f"nothing is erased yet: {problem.removesuffix('.')}"
+        if self._withheld.get(active.host.id) != problem and self._warnings.allows(active.operation.id):
+            self._withheld[active.host.id] = problem
+            await self.app_state.change(
+                lambda change: _note(change, active.host, Event.MACHINE_TURNED_AWAY, message, Level.WARNING)
+            )
 
     async def listed(self, active: ActiveHost, udev: UdevInfo) -> None:
         """Store the installer's own list of disks, for use when it requests the answer file. Rate-limited."""
@@ -283,7 +290,7 @@ def _missing_card(plan: InstallPlan | NoPlan, info: LiveInfo) -> str:
     if mac is None or any(link.mac == mac for link in info.links):
         return ""
     return (
-        f"nothing is erased yet: the live system finds no management NIC {mac}. Connect that card and "
+        f"the live system finds no management NIC {mac}. Connect that card and "
         "reboot the machine, or cancel and name a NIC as management_nic in its server type"
     )
 

@@ -44,7 +44,7 @@ class GuestCheck:
         except CannotInstall as exc:
             error = exc
         except (ClusterFailed, HostKeyMismatch) as exc:
-            return f"{exc}. Reboot the machine when the cluster responds"
+            return f"{exc}. Make the cluster respond: `provd cluster check` says what is wrong"
         else:
             return ""
         await self.runner.fail(operation.id, error)

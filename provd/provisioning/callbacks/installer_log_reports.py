@@ -1,8 +1,10 @@
 """Saves the installer's log, reports its progress, and fails the rebuild if the installer has failed."""
 
-from attrs import field, frozen
+from attrs import evolve, field, frozen
 
 from provd.baremetal.installer.log import InstallerLog, clean_log, parse_log
+from provd.baremetal.progress.diagnosis import Diagnosis, diagnose
+from provd.baremetal.pxe.boot_progress import BootTracker
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import CannotInstall, MachineRefused
 from provd.domain.hosts import HostId
@@ -28,6 +30,7 @@ class InstallerLogReports:
     runner: Operations
     identity: MachineIdentity
     rehearsals: RehearsalReports
+    boot_tracker: BootTracker
     _rows: RateLimit = field(init=False, factory=lambda: RateLimit(burst=20, seconds=60))
     """Limits the activity rows, because machines can cause any number of them."""
 
@@ -47,11 +50,21 @@ class InstallerLogReports:
         if (row := _progress_entry(host.id, before, log)) is not None and self._rows.allows(operation.id):
             await self.app_state.note(row)
         if log.lacks_answer and operation.kind is Kind.REHEARSAL:
-            await self.rehearsals.failed(active, f"the installer did not reach provd: {log.error}")
-        elif log.lacks_answer and host.state in (State.PXE_BOOTED, State.INSTALLING):
-            await self.runner.fail(operation.id, _no_answer(host.hostname, log))
-        elif log.error and host.state is State.INSTALLING:
-            await self.runner.fail(operation.id, _failure(host.hostname, log))
+            diagnosis = self._diagnose(active, log)
+            await self.rehearsals.failed(active, diagnosis.cause, diagnosis.advice)
+        elif (log.lacks_answer and host.state is State.PXE_BOOTED) or (
+            log.error and host.state is State.INSTALLING
+        ):
+            diagnosis = self._diagnose(active, log)
+            evidence = [_state_of_disks(host.hostname, log)]
+            failure = CannotInstall(diagnosis.cause, evidence=evidence, advice=diagnosis.advice)
+            await self.runner.fail(operation.id, failure)
+
+    def _diagnose(self, active: ActiveHost, log: InstallerLog) -> Diagnosis:
+        seen = self.boot_tracker.observed(active.host, active.operation)
+        return diagnose(
+            evolve(seen, installer_error=log.error, lacks_answer=log.lacks_answer, has_ended=True)
+        )
 
     def _is_installer(self, active: ActiveHost, address: str) -> bool:
         """Whether the request from `address` comes from the machine that runs this operation's installer.
@@ -79,30 +92,12 @@ def _row_number(log: InstallerLog) -> int:
     return -1 if log.percent is None else log.percent // PERCENT_PER_ROW
 
 
-def _no_answer(hostname: str, log: InstallerLog) -> CannotInstall:
-    """Build the error for an installer that could not fetch its answer file."""
-    return CannotInstall(
-        f"The installer got no answer file: {log.error}",
-        evidence=[f"The installer itself has not touched any disk of {hostname}."],
-        advice=[
-            "Usual causes: the switch port forwards late, so make it an edge port (PortFast); the DHCP "
-            "server did not answer; another network card got its address first, and cannot reach provd; or "
-            "provd was not running.",
-            "Fix the cause, and rebuild the host.",
-        ],
-    )
-
-
-def _failure(hostname: str, log: InstallerLog) -> CannotInstall:
-    """Build the error for a failed installer, which says whether it has written to the disks."""
+def _state_of_disks(hostname: str, log: InstallerLog) -> str:
+    """Return a sentence on whether a failed installer has written to the disks."""
+    if log.lacks_answer:
+        return f"The installer itself has not touched any disk of {hostname}."
     if log.wrote_nothing:
-        disks = f"It stopped before it wrote to a disk of {hostname}."
-    elif log.percent:
-        disks = f"It stopped at {log.percent}%, after it began to erase the selected disks of {hostname}."
-    else:
-        disks = f"Its log does not show whether it has changed the selected disks of {hostname}."
-    return CannotInstall(
-        f"The installer failed: {log.error}",
-        evidence=[disks],
-        advice=["Read the installer's log on the operation's page, fix the cause, and rebuild the host."],
-    )
+        return f"It stopped before it wrote to a disk of {hostname}."
+    if log.percent:
+        return f"It stopped at {log.percent}%, after it began to erase the selected disks of {hostname}."
+    return f"Its log does not show whether it has changed the selected disks of {hostname}."

@@ -25,9 +25,12 @@ from provd.baremetal.installer.reports import (
     SystemInfo,
     parse_system_info,
 )
+from provd.baremetal.progress.diagnosis import REBOOT
+from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.boot_loaders import Refusal
 from provd.domain.baremetal.identity import best_label, model_name
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import CannotInstall, Invalid, MachineRefused
@@ -57,7 +60,7 @@ from provd.proxmox.ssh.temporary_key import KEY_LIVES
 from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections, first_networks, hardware, identities
 from provd.store.database import now
-from provd.store.host_changes import AppState, Change
+from provd.store.host_changes import MESSAGE_LIMIT, AppState, Change
 from provd.store.operations import ServedAnswer
 from provd.system.keys import Seal
 from provd.system.rate_limit import RateLimit
@@ -94,10 +97,12 @@ class InstallerRequests:
         disks: DiskReports,
         guests: GuestCheck,
         leases: LeaseCheck,
+        records: LoaderRecords,
     ) -> None:
         """`mac_of` returns the MAC that uses an address, if known. `clock_difference` asks the cluster."""
         self._guests = guests
         self._leases = leases
+        self._records = records
         self._config = config
         self._server_types = server_types
         self._app_state = app_state
@@ -144,7 +149,8 @@ class InstallerRequests:
             raise MachineRefused("no registered host has one of these MACs")
         active = active_host(self._app_state, host.id)
         if not self._installer_access.has_iso_token(active.operation, authorization):
-            self._log_refusal(host, f"{address} requested an answer file without the token from the ISO")
+            reason = "it lacks the token of this operation, so it runs an installer from an earlier boot"
+            self._log_refusal(host, f"{address} requested an answer file", reason)
             raise MachineRefused(f"not the bearer token of operation {active.operation.id}")
         if sender := self.identity.foreign_sender(host, [link.mac for link in machine.links], address):
             reason = f"the request came from the network card {sender}, which is not in {host.hostname}"
@@ -221,18 +227,14 @@ class InstallerRequests:
                 raise CannotInstall(f"the installer would reject the answer file: {'; '.join(wrong)}")
         except (CannotInstall, Invalid) as exc:
             # The rebuild goes on: anyone can send a request with this MAC.
-            self._log_refusal(host, f"{address} requested an answer file", str(exc))
-            raise MachineRefused(str(exc)) from exc
+            raise self._refuse(host, machine, address, str(exc)) from exc
 
         own = [link.mac for link in machine.links]
         reason = await self._leases.objection(active, address, nic, own) if plan.address is None else ""
         if reason := reason or await self._guests.objection(active.operation):
-            self._log_refusal(host, f"{address} requested an answer file", reason)
-            raise MachineRefused(reason)
+            raise self._refuse(host, machine, address, reason)
         if trio.current_time() - asked_at > INSTALLER_WAITS_SECONDS:
-            reason = "the checks took longer than the installer waits. Reboot the machine"
-            self._log_refusal(host, f"{address} requested an answer file", reason)
-            raise MachineRefused(reason)
+            raise self._refuse(host, machine, address, "the checks took longer than the installer waits")
         doubt = route_warning(machine, nic, self._mac_of(address)) if plan.address is None else None
 
         def disarm(change: Change) -> None:
@@ -268,8 +270,16 @@ class InstallerRequests:
             )
 
         await self._app_state.change(disarm)
+        self._records.set_refusal(host, None)
         self._report(host, Hop.ANSWER, "the installer got its answer file", address)
         return answer.encode()
+
+    def _refuse(self, host: Host, machine: SystemInfo, address: str, reason: str) -> MachineRefused:
+        """Log why the host's own installer gets no answer file, and remember it for the next plan."""
+        self._log_refusal(host, f"{address} requested an answer file", reason)
+        links = machine.hardware.links
+        self._records.set_refusal(host, Refusal(reason=one_line(reason, MESSAGE_LIMIT), links=links))
+        return MachineRefused(reason)
 
     async def _answer_again(self, active: ActiveHost, served: ServedAnswer | None, address: str) -> bytes:
         """Return the stored answer file again, in case the first response was lost.
@@ -346,14 +356,16 @@ class InstallerRequests:
     def _log_refusal(self, host: Host, what: str, reason: str = "") -> None:
         """Log a rate-limited warning that the request `what` was rejected.
 
-        The default reason is the host's state.
+        The default reason is the host's state. `diagnose` reads its first sentence as the cause.
         """
         if not self._refusals.allows(host.id):
             return
+        reason = reason.removesuffix(".") or f"{host.hostname} is {host.state}"
+        again = f". {REBOOT}" if self._app_state.offers_installer(self._app_state.host(host.id)) else ""
         self._app_state.note_soon(
             NewActivity(
                 event=Event.MACHINE_TURNED_AWAY,
-                message=f"{what} and was rejected: {reason or f'{host.hostname} is {host.state}'}",
+                message=f"{what} and was rejected: {reason}{again}",
                 level=Level.WARNING,
                 host_id=host.id,
             )

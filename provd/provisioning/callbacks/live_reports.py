@@ -128,9 +128,7 @@ class LiveReports:
         # The live system knows no names of NICs, so the one that boots counts as the management NIC.
         reason = await self.leases.objection(active, address, host.mac, [host.mac]) if keeps_lease else ""
         if reason := reason or await self.guests.objection(operation):
-            self.on_contact(
-                BootContact(mac=host.mac, hop=Hop.LIVE_SYSTEM, message=f"nothing is erased yet: {reason}")
-            )
+            await self.disks.withhold(active, reason)
             return False
 
         def record(change: Change) -> None:

@@ -54,9 +54,12 @@ class Callbacks:
             disks=disks,
             guests=guests,
             leases=leases,
+            records=baremetal.loader_records,
         )
         wipes = WipeReports(app_state, requests.identity, requests.check_state)
-        logs = InstallerLogReports(app_state, operations, requests.identity, requests.rehearsals)
+        logs = InstallerLogReports(
+            app_state, operations, requests.identity, requests.rehearsals, baremetal.boot_tracker
+        )
         return cls(
             boot_scripts=BootScripts(
                 config, server_types, app_state, baremetal.tool_starter, installer_access, on_contact, disks

@@ -52,9 +52,9 @@ class RehearsalReports:
         if self._lists.allows(active.host.id):
             await self._advance(active, record)
 
-    async def failed(self, active: ActiveHost, problem: str) -> None:
+    async def failed(self, active: ActiveHost, problem: str, advice: tuple[str, ...] = ()) -> None:
         """End the boot of the rehearsal with this result. Its operation goes on to bring the node back."""
-        await self._advance(active, lambda before: evolve(before, problem=_sentence(problem)))
+        await self._advance(active, lambda before: evolve(before, problem=_sentence(problem), advice=advice))
 
     async def asked(self, active: ActiveHost, machine: SystemInfo) -> None:
         """Record that the installer has requested its answer file, and why a rebuild would refuse that."""

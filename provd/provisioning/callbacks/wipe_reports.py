@@ -12,7 +12,7 @@ from attrs import Factory, evolve, frozen
 
 from provd import __version__
 from provd.baremetal.installer.reports import LiveInfo, parse_live_info
-from provd.baremetal.progress.timeline import OTHER_MAC
+from provd.baremetal.progress.diagnosis import OTHER_MAC
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.identity import Match, compare
 from provd.domain.baremetal.wipe import DiskState, Wipe, WipedDisk

@@ -63,7 +63,7 @@ async def _wait_for_report(context: Context) -> str:
                 machine = await app_state.found(host.id, lambda db: inspections.get(db, operation.id).machine)
                 nursery.cancel_scope.cancel()
     if machine is None:
-        reason = await no_report(app_state, operation.id, inspection.offered_until)
+        reason = context.services[HostDeadlines].passed(host, no_report(inspection.offered_until)).reason
         original = edit_command(host.hostname, BootChoice.ORIGINAL)
         ways = [without_inspection(host.hostname), f"If the installer does not start either, run {original}."]
         raise DeadlinePassed(reason.cause, advice=[*reason.advice, *ways])

@@ -16,6 +16,7 @@ from provd.cluster.ok_to_stop.reader import StopFactsReader
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
+from provd.domain.baremetal.boot_loaders import Refusal
 from provd.domain.baremetal.power import PowerDriver, PowerFailed
 from provd.domain.baremetal.processors import Processor
 from provd.domain.cluster.cluster import Guest, Survey
@@ -96,6 +97,7 @@ class Preflight:
     _reader: NodeReader
     _boot_mode: Callable[[Image | None, BootChoice], BootMode] = lambda image, choice: BootMode.PLAIN
     _is_live_stuck: Callable[[Host, Image], bool] = lambda host, image: False
+    _last_refusal: Callable[[Host], Refusal | None] = lambda host: None
     _image_processor: Callable[[Image | None], Processor | None] = lambda image: None
     _unknown_systems: UnknownSystems | None = None
     _refusal: Callable[[], str] = str
@@ -302,6 +304,7 @@ class Preflight:
                 image_refuted_by=image.refuted_by if image is not None and not installer_url else None,
                 boot_mode=boot_mode,
                 is_live_stuck=is_live_stuck,
+                refusal=self._last_refusal(host),
                 image_processor=self._image_processor(image),
                 public_url=self._config.server.public_url,
             ),

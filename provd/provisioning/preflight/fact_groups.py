@@ -6,6 +6,7 @@ from typing import Self
 
 from attrs import Factory, evolve, frozen
 
+from provd.domain.baremetal.boot_loaders import Refusal
 from provd.domain.baremetal.inspection import Inspection
 from provd.domain.baremetal.power import PowerDriver
 from provd.domain.baremetal.processors import Processor
@@ -189,6 +190,8 @@ class InstallerFacts:
     """The ID of the test installation in which the image gave a wrong result."""
     image_processor: Processor | None = None
     boot_mode: BootMode = BootMode.PLAIN
+    refusal: Refusal | None = None
+    """Why the machine's last installer got no answer file."""
     is_live_stuck: bool = False
     """Whether it could boot the live system, but that got stuck on this machine."""
     public_url: str

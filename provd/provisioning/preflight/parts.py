@@ -40,6 +40,7 @@ def build_preflight(
         stop_facts_reader=cluster.gate.reader,
         boot_mode=baremetal.installer_access.boot_mode,
         is_live_stuck=baremetal.installer_access.stuck_live_systems.is_stuck,
+        last_refusal=lambda host: baremetal.loader_records.of(host).refusal,
         image_processor=baremetal.installer_access.processor,
         access=proxmox.access,
         protection=baremetal.protection,

@@ -9,6 +9,7 @@ from enum import StrEnum
 
 from attrs import evolve, frozen
 
+from provd.baremetal.progress.observation import HOPS
 from provd.baremetal.pxe.boot_progress import BootStep
 from provd.domain.activity import Activity, Event
 from provd.domain.baremetal.machine_contacts import Hop
@@ -38,11 +39,7 @@ STEP_INDEX: Mapping[Stop, int] = {stop: place for place, stop in enumerate(STEP_
 """The index of each step in that order."""
 
 EVENTS: Mapping[str, Stop] = {
-    **{f"boot.{hop}": hop for hop in Hop},
-    f"host.{Fact.SCRIPT_FETCHED}": Hop.SCRIPT,
-    f"host.{Fact.ANSWER_SENT}": Hop.ANSWER,
-    f"host.{Fact.INSTALL_REPORTED}": Hop.REPORT,
-    f"host.{Fact.PHONED_HOME}": Hop.PHONE_HOME,
+    **HOPS,
     f"host.{Fact.JOIN_STARTED}": Goal.JOIN,
     f"host.{Fact.COMPLETED}": Goal.READY,
 }

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from attrs import evolve
 
 from provd.baremetal import boot_steps
-from provd.baremetal.pxe.start_machine import NetworkStart
+from provd.baremetal.progress.failures import RETRY
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.identity import HostIdentity, Identity
 from provd.domain.disks.selection import DiskSelection
@@ -30,18 +30,8 @@ from provd.store.host_changes import Change
 CAUSES: Mapping[str, str] = {
     selftest.CREATE_MACHINE.name: "the storage is full or offline, or the cluster has lost its quorum",
     selftest.START_MACHINE.name: "too little free memory on the node, or its bridge is down",
-    boot_steps.BOOT.name: "the bridge or VLAN is not provd's network; no DHCP server answers there, or it "
-    "gives addresses only to known machines; the switch port allows only one MAC address; or a firewall "
-    "blocks UDP 67, 69 or 4011 to provd. With Secure Boot, provd also needs shim. See `provd doctor`",
-    boot_steps.START_INSTALLER.name: "a damaged image (`provd image verify`), an ISO that provd cannot "
-    "start, no address from the DHCP server, or a firewall between the machine and provd",
-    boot_steps.INSTALL.name: "a damaged ISO, an option that this installer does not accept, or a full "
-    "storage. The installer's log is on the page of the operation",
-    boot_steps.START_SYSTEM.name: "the new system does not boot with this firmware mode, or it cannot "
-    "reach provd",
-    set_up.LOG_IN.name: "a firewall blocks SSH from provd to the machine",
 }
-"""The usual causes of a failure, by the step that has failed."""
+"""The usual causes of a failure before the machine boots, by the step that has failed."""
 
 
 def _start(
@@ -75,9 +65,9 @@ def _start(
 
 
 def _explain(context: Context, reason: Reason) -> Reason:
-    """Extend the reason why a test has ended with the failed step, its usual causes and the machine's state.
+    """Extend the reason why a test has ended with the failed step, what to try and the machine's state.
 
-    The advice of the shared steps is about real hosts, so it is replaced.
+    A test cannot be continued, unlike the installation of a real host.
     """
     record = selftest.record_of(context)
     operation = context.operation
@@ -85,11 +75,9 @@ def _explain(context: Context, reason: Reason) -> Reason:
     failed = next((row for row in rows if row.outcome is Outcome.FAILED), None)
     if failed is None or context.ending is not Outcome.FAILED:
         return evolve(reason, evidence=[*reason.evidence, describe_machine(record)])
-    advice = list(reason.advice)
+    advice = [text for text in reason.advice if text != RETRY]
     if failed.name in CAUSES and not record.has_ended:
-        boot = context.services[NetworkStart].boot_tracker.boot_of(record.test.vm.mac)
-        stuck = boot.missing if boot is not None else None
-        advice = [f"The machine {stuck.message}." if stuck else f"Usual causes: {CAUSES[failed.name]}."]
+        advice = [f"Usual causes: {CAUSES[failed.name]}."]
     return Reason(
         reason.cause,
         evidence=[f"It failed in the step “{failed.title}”.", *reason.evidence, describe_machine(record)],

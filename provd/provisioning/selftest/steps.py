@@ -9,8 +9,10 @@ from attrs import evolve
 
 from provd.baremetal.boot_steps import BOOT, START_INSTALLER, offer_installer
 from provd.baremetal.progress.deadlines import HostDeadlines
+from provd.baremetal.progress.diagnosis import REBOOT
+from provd.baremetal.progress.observation import REFUSALS
 from provd.domain.activity import Event
-from provd.domain.errors import CannotInstall, DeadlinePassed, Incomplete
+from provd.domain.errors import CannotInstall, Incomplete
 from provd.domain.lifecycle import State, has_reached
 from provd.domain.operations import Outcome
 from provd.domain.provisioning.selftest import SelftestRecord
@@ -32,7 +34,6 @@ from provd.store.host_changes import Change
 
 BOOT_SECONDS = 600.0
 """Time limit for the PXE boot. Nobody has to switch the machine on, and its firmware starts at once."""
-REFUSALS = (Event.MACHINE_TURNED_AWAY, Event.HOST_OTHER_MACHINE)
 
 
 def record_of(context: Context) -> SelftestRecord:
@@ -92,7 +93,8 @@ async def _boot(context: Context) -> None:
     """Wait until the test machine fetches its boot script. Raises `DeadlinePassed` after `BOOT_SECONDS`."""
     with trio.move_on_after(BOOT_SECONDS):
         return await context.services[HostDeadlines].wait_while(context.host_id, State.PXE_READY)
-    raise DeadlinePassed(f"The machine did not fetch its boot script within {duration(BOOT_SECONDS)}.")
+    timeout = f"The machine did not fetch its boot script within {duration(BOOT_SECONDS)}."
+    raise context.services[HostDeadlines].passed(context.host, timeout)
 
 
 async def _start_installer(context: Context) -> None:
@@ -109,7 +111,8 @@ async def _start_installer(context: Context) -> None:
         if selection is not None and selection.question:
             return f"provd could not select the disks of the machine: {selection.question}."
         refusals = activity.milestones(db, context.operation.id, REFUSALS)
-        return next((f"provd sent no answer file: {row.message}." for row in refusals), None)
+        reasons = (row.message.removesuffix(f". {REBOOT}") for row in refusals)
+        return next((f"provd sent no answer file: {reason}." for reason in reasons), None)
 
     with context.services[HostDeadlines].deadline(context.host_id, State.PXE_BOOTED):
         problem = await context.app_state.found(context.host_id, obstacle)

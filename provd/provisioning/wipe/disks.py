@@ -87,7 +87,7 @@ class DiskWipe:
                 await self.app_state.found(host.id, lambda db: wipes.get(db, context.operation.id).machine)
                 nursery.cancel_scope.cancel()
             return
-        reason = await no_report(self.app_state, context.operation.id, wipe.offered_until)
+        reason = self.deadlines.passed(host, no_report(wipe.offered_until)).reason
         raise DeadlinePassed(f"{reason.cause} No disk was changed.", advice=reason.advice)
 
     async def decide(self, context: OperationContext) -> None:

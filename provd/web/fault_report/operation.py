@@ -2,9 +2,8 @@
 
 from collections.abc import Iterator, Sequence
 
-from provd.baremetal.pxe.boot_progress import TimedContact
 from provd.domain.baremetal.hardware import Disk, Link
-from provd.domain.baremetal.machine_contacts import Hop
+from provd.domain.baremetal.machine_contacts import Hop, TimedContact
 from provd.domain.hosts import Host, Mac, OperationId
 from provd.domain.operations import BUILDS, Kind, Operation, Outcome
 from provd.domain.text import wording

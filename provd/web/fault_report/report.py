@@ -8,9 +8,8 @@ from typing import TypeVar
 from attrs import frozen
 
 from provd.admin.doctor.doctor import DoctorReport
-from provd.baremetal.pxe.boot_progress import TimedContact
 from provd.config.provisioning import Config
-from provd.domain.baremetal.machine_contacts import Hop
+from provd.domain.baremetal.machine_contacts import Hop, TimedContact
 from provd.domain.checks import most_urgent_first, summary
 from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import NotFound

@@ -87,7 +87,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         summary = status_line(facts)
         late = delay_of(parts, host, facts.running)
         note = read(lambda db: note_of(db, host))
-        is_reason = any(note in reason.message for reason in late.reasons)
         system = running_system(parts, host)
         outage = outage_of(parts, host, facts.running)
         boot_choice = parts.server_types.boot_choice(host)
@@ -108,7 +107,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             pending=node_updates_view(parts, host),
             outlook=summary,
             has_joined=facts.has_joined,
-            note=summary.why or ("" if is_reason else note),
+            note=summary.why or ("" if late.late else note),
             late=late,
             installer_reached_at=rfc3339(reached)
             if (reached := read(lambda db: rehearsals.installer_reached_at(db, host)))

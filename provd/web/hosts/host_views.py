@@ -129,13 +129,12 @@ class DelayView(TypedDict):
 
 
 def delay_view(delay: Delay) -> DelayView:
-    return {
-        "late": delay.late,
-        "reasons": [
-            {"at": rfc3339(reason.at) if reason.at else None, "message": reason.message}
-            for reason in delay.reasons
-        ],
-    }
+    """Return the diagnosis as reasons: first the cause with the next step, then each other guess."""
+    if (diagnosis := delay.diagnosis) is None:
+        return {"late": False, "reasons": []}
+    first: ReasonView = {"at": rfc3339(delay.at) if delay.at else None, "message": diagnosis.summary}
+    guesses: list[ReasonView] = [{"at": None, "message": guess} for guess in diagnosis.guesses]
+    return {"late": True, "reasons": [first, *guesses]}
 
 
 async def check_password(parts: Parts, host_id: HostId, password: Secret | None) -> None:

@@ -45,9 +45,9 @@ FOR_PROGRAMS = ("/api/", "/events", "/healthz", "/metrics")
 """The path prefixes whose errors are problem documents instead of text."""
 
 NOTHING_HERE = (
-    "provd has nothing for this machine now, and does not change it. To install it, register it in provd "
-    'with the MAC address of this network card, press "Rebuild", and reboot it. provd\'s log and the page '
-    "of the host have the reason for this response. In a rehearsal, it is expected."
+    "provd has nothing for this machine now, and does not change it. The reason and the next step are on "
+    "provd's dashboard, in `provd status` and in its journal. If provd does not list the machine, register "
+    "it with the MAC address of this network card. In a rehearsal, this response is expected."
 )
 """The same response for all rejected machines, whether unknown, too late, or with a wrong token. The
 Proxmox installer shows it on the console."""

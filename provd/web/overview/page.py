@@ -18,7 +18,7 @@ from provd.domain.operations import Operation
 from provd.monitoring.health.nodes import NodeReport
 from provd.parts import Parts
 from provd.status.alerts import alerts_of
-from provd.status.hosts import attention_of, displayed_host
+from provd.status.hosts import attention_of, delay_of, displayed_host
 from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db, now
 from provd.web.hosts.host import notes_of
@@ -254,7 +254,8 @@ def tiles(
 
     def of(record: HostRecord) -> Markup:
         """Render the tile of one host, from the cache if possible."""
-        note = notes.get(record.host.id, "")
+        diagnosis = delay_of(parts, record.host, record.operation).diagnosis if record.operation else None
+        note = diagnosis.summary if diagnosis is not None else notes.get(record.host.id, "")
         system = running_system(parts, record.host)
         if system is not None and system.online and record.host.state is State.REGISTERED:
             note = note or "Online in the cluster"

@@ -18,10 +18,9 @@ from provd.baremetal.pxe.boot_progress import (
     BootTracker,
     CurrentBoot,
     MissingContact,
-    TimedContact,
 )
 from provd.baremetal.pxe.capture import PacketRecorder
-from provd.domain.baremetal.machine_contacts import Hop
+from provd.domain.baremetal.machine_contacts import Hop, TimedContact
 from provd.domain.errors import NotFound
 from provd.domain.hosts import Host, HostId, Mac
 from provd.domain.lifecycle import BOOTS, SETTLED, Boots, State
@@ -94,7 +93,7 @@ class TrailView(TypedDict):
     operation: OperationView | None
     stations: Sequence[StationView]
     missing: MissingView | None
-    """The step that did not happen, and its usual causes."""
+    """The step that did not happen, with the diagnosis."""
     last: ContactView | None
     contacts: Sequence[ContactView]
     packets: int

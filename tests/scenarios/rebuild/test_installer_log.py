@@ -30,7 +30,7 @@ async def test_an_installer_without_its_answer_file_fails_the_rebuild(world: Wor
     machine = world.machine()
     machine.faults.port_forwards_late = True
     _, over = await world.whole_rebuild(machine)
-    assert over["cause"] == "The installer got no answer file: io: Network is unreachable (os error 101)"
+    assert over["cause"] == "The installer got no answer file: io: Network is unreachable (os error 101)."
     assert machine.wipes() == 0
     page = (await world.client.get(f"/ops/{over['id']}")).text
     assert "edge port (PortFast)" in page

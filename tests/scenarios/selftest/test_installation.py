@@ -139,7 +139,8 @@ async def test_a_broken_installer_fails_with_step_and_cause(bench):
     assert bench.guests == []
     assert "unable to partition harddisk" in over["cause"]
     assert "Install the system" in over["evidence"][0]
-    assert over["advice"][0].startswith("Usual causes")
+    assert "Usual causes" not in over["detail"]
+    assert "installer's log" in over["advice"][0]
     assert "rebuild" not in over["detail"].lower()
     assert (await bench.image())["proven_by"] is None
     report = (await bench.command("report", over["hostname"], "--output", "-")).out

@@ -5,6 +5,7 @@ from ipaddress import ip_interface
 
 from attrs import evolve
 
+from provd.baremetal.installer.answer import NO_MANAGEMENT_NIC
 from provd.domain.baremetal.hardware import Link, management_link
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.links import (
@@ -69,6 +70,18 @@ def nic(facts: RebuildFacts) -> Check | None:
     return ok("nic", f"The management interface is {name} ({card.mac}).", _reported(facts))
 
 
+def last_refusal(facts: RebuildFacts) -> Check | None:
+    """Warn that the machine's last installer got no answer file. For a missing NIC, `nic` says more."""
+    refusal = facts.installer.refusal
+    if refusal is None or refusal.reason.startswith(NO_MANAGEMENT_NIC):
+        return None
+    return warning(
+        "last attempt",
+        f"The last installer of {facts.name} got no answer file: {refusal.reason.removesuffix('.')}.",
+        advice="Unless you have fixed that, this one gets none either.",
+    )
+
+
 def _nic_advice(facts: RebuildFacts) -> str:
     """Return what to do if the machine may not have its management NIC."""
     if isinstance(facts.plan, InstallPlan) and facts.plan.management_nic:
@@ -118,16 +131,22 @@ def profile(facts: RebuildFacts) -> Check:
 
 
 def _known_nics(facts: RebuildFacts) -> Sequence[PhysicalNic] | None:
-    """Return the NICs of the running node, else those of the last hardware report.
+    """Return the NICs of the running node, else those that an installer or inspection has reported last.
 
     None if they are unknown.
     """
+    if not facts.install_facts.cards and (refusal := facts.installer.refusal) is not None:
+        return _as_nics(refusal.links)
     if facts.install_facts.cards or facts.hardware is None:
         return facts.install_facts.cards or None
     has_names = facts.profile.network or (not isinstance(facts.plan, NoPlan) and facts.plan.management_nic)
     if has_names and not facts.hardware.identity and facts.host.ip is None:
         return None  # An inspection has only the names of the kernel, like eth0.
-    return [PhysicalNic(name=link.name, mac=link.mac, new_name=link.name) for link in facts.hardware.links]
+    return _as_nics(facts.hardware.links)
+
+
+def _as_nics(links: Sequence[Link]) -> list[PhysicalNic]:
+    return [PhysicalNic(name=link.name, mac=link.mac, new_name=link.name) for link in links]
 
 
 def _management_nic(facts: RebuildFacts) -> PhysicalNic | None:
@@ -142,7 +161,7 @@ def _lacks(facts: RebuildFacts) -> str:
     """Return the end of a sentence about a missing NIC. It depends on where the list of NICs comes from."""
     if facts.install_facts.cards:
         return "the new system will not have"
-    return "the machine did not report at its last installation"
+    return "its last installer did not report"
 
 
 def _reported(facts: RebuildFacts) -> str:

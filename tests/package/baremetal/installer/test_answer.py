@@ -161,13 +161,13 @@ def test_the_error_for_a_missing_nic_lists_the_available_ones(address: StaticAdd
     """Names of links are sanitized."""
     machine = seen(hostile(TOWER))
     with pytest.raises(
-        CannotInstall, match=r"no management NIC eno9\. .* enp2s0 \(1c:69:7a:aa:bb:cc\), enp3s0"
+        CannotInstall, match=r"no management NIC eno9, only .*enp2s0 \(1c:69:7a:aa:bb:cc\), enp3s0"
     ) as caught:
         build(evolve(PLAN, management_nic="eno9", address=address), machine)
     assert str(caught.value).isprintable()
     with pytest.raises(CannotInstall, match="no management NIC 02:00:00:00:00:01"):
         build(evolve(PLAN, address=address), machine, Mac("02:00:00:00:00:01"))
-    with pytest.raises(CannotInstall, match="links: none"):
+    with pytest.raises(CannotInstall, match="only none"):
         build(PLAN, evolve(machine, links=()))
 
 

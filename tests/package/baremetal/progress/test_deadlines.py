@@ -34,7 +34,7 @@ async def test_a_changed_deadline_applies_to_a_host_that_waits(tmp_path: Path) -
     with open_store(tmp_path / "provd.db") as store:
         at = datetime(2026, 11, 22, tzinfo=UTC)
         host = await store.write(lambda db: hosts.register(db, "nuc1", MAC, "nuc", HostOptions(), at))
-        deadlines = HostDeadlines(config, server_types, AppState(store, ChangeSignal()))
+        deadlines = HostDeadlines(config, server_types, AppState(store, ChangeSignal()), final_diagnosis=None)
 
         async def wait() -> None:
             with deadlines.deadline(host.id, State.JOINING):
@@ -68,6 +68,6 @@ async def test_the_end_of_the_offer_is_a_deadline(tmp_path: Path) -> None:
             return host.id
 
         host_id = await app_state.change(arm)
-        deadlines = HostDeadlines(config, ServerTypes(types), app_state)
+        deadlines = HostDeadlines(config, ServerTypes(types), app_state, final_diagnosis=None)
         with trio.fail_after(TIMEOUT), pytest.raises(DeadlinePassed, match="The installer was offered until"):
             await deadlines.wait_while(host_id, State.PXE_READY)

@@ -34,7 +34,7 @@ async def test_only_the_machine_with_the_answer_file_fails_the_rebuild(parts):
     with pytest.raises(MachineRefused):
         await send(parts, host, failed, "192.0.2.66")
     over = await send(parts, host, failed)
-    assert over.reason.cause == "The installer failed: no such disk"
+    assert over.reason.cause == "The installer failed: no such disk."
     assert "before it wrote to a disk" in over.reason.evidence[0]
 
 
@@ -44,7 +44,7 @@ async def test_an_answer_file_that_was_sent_but_got_lost_fails_the_rebuild(parts
     with pytest.raises(MachineRefused):
         await send(parts, host, GAVE_UP, "192.0.2.66")
     over = await send(parts, host, GAVE_UP)
-    assert over.reason.cause == "The installer got no answer file: timeout: global"
+    assert over.reason.cause == "The installer got no answer file: timeout: global."
     assert "has not touched any disk" in over.reason.evidence[0]
 
 

@@ -156,14 +156,12 @@ async def test_a_late_host_has_reasons(parts: Parts) -> None:
         assert "late" not in Page(await html(parts, path)).all("id")
     await parts.app_state.change(age)
     late = delay_of(parts, parts.app_state.host(host.id), active(parts)[0])
-    assert late.reasons
-    assert late.reasons[0].at is not None
     for path in paths:
         page = Page(await html(parts, path))
         assert "late" in page.all("id")
-        for reason in late.reasons:
-            assert page.text.count(reason.message) == 1
-        assert rfc3339(late.reasons[0].at) in page.all("datetime")
+        for sentence in (late.diagnosis.cause, late.diagnosis.next_step, late.diagnosis.guesses[0]):
+            assert page.text.count(sentence) == 1
+        assert rfc3339(late.at) in page.all("datetime")
 
 
 async def test_boot_once_without_tools(parts: Parts) -> None:

@@ -15,7 +15,7 @@ from provd.status.hosts import delay_of
 from provd.store import hosts
 from provd.store.host_changes import Change
 from provd.web.app import create_app
-from provd.web.hosts.host_views import record_page, single_host_view
+from provd.web.hosts.host_views import delay_view, record_page, single_host_view
 from provd.web.json_views import View
 
 
@@ -88,7 +88,7 @@ async def test_hosts_that_need_attention_have_a_reason(parts: Parts) -> None:
 
 
 async def test_a_late_host_has_reasons(parts: Parts) -> None:
-    """After half its deadline without a contact: two, the first with its time."""
+    """After half its deadline without a further contact."""
     parts.proxmox.passwords.configured = Secret("known")
     host = await host_in(parts, State.PXE_READY)
     path = f"/api/hosts/{host.id}/lateness"
@@ -101,7 +101,7 @@ async def test_a_late_host_has_reasons(parts: Parts) -> None:
     [operation] = active(parts)
     long_ago = evolve(host, state_since=host.state_since - timedelta(seconds=allowed))
     found = delay_of(parts, long_ago, operation)
-    assert "downloaded snponly.efi by TFTP" in found.reasons[0].message
+    assert "downloaded iPXE, but did not start it" in delay_view(found)["reasons"][0]["message"]
     await parts.app_state.change(lambda change: end(change, operation, Outcome.CANCELLED))
     assert await (await get(parts, path)).get_json() == {"late": False, "reasons": []}
     assert (await create_app(parts).test_client().get("/api/hosts/99/lateness")).status_code == 404

@@ -129,7 +129,7 @@ async def test_marks_the_missing_step(store: Store) -> None:
     await world.boot_tracker._report_missing(MAC)
     assert (await world.stations())["loader"] == "missing"
     view: Any = world.view(host)
-    assert "PXE-E18" in view["missing"]["message"]
+    assert "UDP 69" in view["missing"]["message"]
     assert view["stations"][1]["message"] == view["missing"]["message"]
 
 

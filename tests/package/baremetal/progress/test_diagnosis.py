@@ -1,0 +1,124 @@
+"""A known cause replaces every guess, and a guess fits the last step and the host's settings."""
+
+from itertools import product
+
+import pytest
+
+from package.baremetal.progress.boots import OFFER, observed
+from provd.baremetal.progress.diagnosis import REBOOT, diagnose
+from provd.baremetal.progress.timeline import CONTACTS, MILESTONES
+from provd.domain.baremetal.machine_contacts import Hop
+from provd.domain.hosts import Discovery, Mac
+from provd.domain.lifecycle import State
+from provd.domain.provisioning.boot_mode import BootChoice
+from provd.store.host_changes import MESSAGE_LIMIT
+
+OTHER = Mac("52:54:00:12:34:99")
+
+
+@pytest.mark.parametrize(
+    ("seen", "next_step"),
+    [
+        (observed(), "has a cable"),
+        (
+            observed(other_card=OTHER),
+            f"If that card is in this machine, run `provd host edit pve3 --mac {OTHER}`",
+        ),
+        (observed(Hop.DISCOVER), "UDP 69 or 4011"),
+        (observed(Hop.BOOT_SERVER), "Allow TFTP"),
+        (observed(Hop.SHIM), "disable Secure Boot"),
+        (observed(Hop.LOADER), "next loader"),
+        (observed(Hop.LOADER, loader="snponly.efi"), "loader: ipxe.efi"),
+        (observed(Hop.LOADER, loader="ipxe.efi"), "loader: snponly.efi"),
+        (observed(Hop.IPXE), "server.public_url"),
+        (observed(Hop.SCRIPT), "server.image_listen"),
+        (observed(Hop.SCRIPT, own_images=False), OFFER.installer_url),
+        (observed(Hop.KERNEL), "cable and switch port"),
+        (observed(Hop.KERNEL, memory_mib=4000), "only 4000 MiB"),
+        (observed(Hop.LIVE_SYSTEM), "the installer directly"),
+        (observed(Hop.LIVE_SYSTEM, installs=False), "edge port"),
+        (observed(Hop.LIVE_SYSTEM, live_boots=3), "edge port"),
+        (observed(Hop.INITRD), "Add nomodeset"),
+        (observed(Hop.INITRD, memory_mib=6144), "only 6144 MiB"),
+        (observed(Hop.ANSWER, state=State.INSTALLING), "`provd operation cancel 7`"),
+        (observed(Hop.FIRST_BOOT_SCRIPT, state=State.INSTALLING), "slow or failing disk"),
+        (observed(Hop.REPORT, state=State.INSTALLED), "boot order"),
+        (observed(Hop.SCRIPT, state=State.INSTALLED), "local_boot: sanboot"),
+        (observed(state=State.FIRST_BOOT), "SSH port"),
+        (observed(state=State.JOINING), "pvecm status"),
+        (observed(is_test=True), "bridge and VLAN"),
+    ],
+)
+def test_a_guess_fits_the_last_step(seen, next_step):
+    assert next_step in diagnose(seen).next_step
+
+
+@pytest.mark.parametrize(
+    ("seen", "cause", "next_step"),
+    [
+        (
+            observed(Hop.INITRD, refusal=f"it is full. Empty it. {REBOOT}"),
+            "It is full.",
+            f"Empty it. {REBOOT}.",
+        ),
+        (observed(Hop.INITRD, refusal=f"it is slow. {REBOOT}"), "It is slow.", "Reboot the machine by PXE."),
+        (observed(Hop.INITRD, refusal="it is pve1. Cancel"), "It is pve1.", "Cancel."),
+        (observed(was_sent_to_disk=True), "sent to its local disk", "Reboot the machine by PXE."),
+        (observed(pxe_trouble="port 67 is in use"), "port 67 is in use", "`provd doctor`"),
+        (observed(discovery=Discovery.OFF), "discovery: off", "Remove that option"),
+        (observed(other_card=OTHER, has_other_card=True), str(OTHER), f"--mac {OTHER}`"),
+        (
+            observed(Hop.INITRD, installer_error="Network is unreachable", lacks_answer=True),
+            "no answer",
+            "edge port",
+        ),
+        (
+            observed(Hop.INITRD, installer_error="timeout: global", lacks_answer=True),
+            "no answer",
+            "can reach",
+        ),
+        (observed(Hop.DISCOVER, state=State.INSTALLING), "rebooted", "`provd operation cancel 7`"),
+        (observed(state=State.FIRST_BOOT, other_change="Operation 6 of pve2"), "Operation 6", "after it"),
+        (observed(state=State.JOINING, cluster_trouble="no quorum"), "no quorum", "`provd cluster check`"),
+    ],
+)
+def test_a_known_cause_replaces_every_guess(seen, cause, next_step):
+    diagnosis = diagnose(seen)
+    assert cause in diagnosis.cause
+    assert next_step in diagnosis.next_step
+    assert diagnosis.guesses == ()
+
+
+@pytest.mark.parametrize(
+    ("words", "hop", "possible", "ruled_out"),
+    [
+        ("8 GiB", Hop.INITRD, {"memory_mib": None}, {"memory_mib": 32_000}),
+        ("8 GiB", Hop.KERNEL, {"memory_mib": 4000}, {"memory_mib": 7800}),
+        ("nomodeset", Hop.INITRD, {}, {"arguments": ["nomodeset"]}),
+        ("--boot-mode original", Hop.INITRD, {}, {"boot_choice": BootChoice.ORIGINAL}),
+        ("--boot-mode original", Hop.LIVE_SYSTEM, {}, {"installs": False}),
+        ("discovery: boot-server", Hop.DISCOVER, {}, {"discovery": Discovery.BOOT_SERVER}),
+        ("pxe.enabled", None, {"hears_dhcp": False}, {}),
+        ("machine is on", None, {}, {"runs_old_system": True}),
+        (
+            "operation cancel 7",
+            Hop.SCRIPT,
+            {"runs_old_system": True},
+            {"runs_old_system": True, "has_ended": True},
+        ),
+    ],
+)
+def test_no_advice_that_is_ruled_out(words, hop, possible, ruled_out):
+    assert words in str(diagnose(observed(hop, **possible)))
+    assert words not in str(diagnose(observed(hop, **ruled_out)))
+
+
+def test_each_diagnosis_fits_a_row_of_the_log_and_an_ended_operation_gets_no_reboot():
+    for state, hop, own_images, has_ended in product(
+        MILESTONES, (None, *CONTACTS), (True, False), (True, False)
+    ):
+        facts = {"own_images": own_images, "memory_mib": None, "has_ended": has_ended}
+        message = str(diagnose(observed(hop, state=state, runs_old_system=True, **facts)))
+        assert len(message) <= MESSAGE_LIMIT
+        assert ".." not in message
+        assert not (has_ended and ("eboot the machine" in message or "operation cancel" in message))
