@@ -30,6 +30,8 @@ from provd.host_os.config_backup.storage.cleanup import SavedFilesCleanup, confi
 from provd.monitoring.health import self_checks
 from provd.monitoring.health.watch import WATCH
 from provd.monitoring.notifications import certificates, pending_updates
+from provd.operations.scheduler import run_background_jobs
+from provd.operations.supervisor import keep_running, keep_serving, reporting_errors
 from provd.parts import Parts
 from provd.provisioning.hosts.hardware_history import NodeHardware
 from provd.recovery.repair.late_downloads import LateDownloads
@@ -37,9 +39,7 @@ from provd.recovery.repair.old_systems import OldSystems
 from provd.status.alerts import findings_of
 from provd.status.late_boots import log_late_boots
 from provd.store import activity
-from provd.store.background import keep_running, keep_serving, reporting_errors
 from provd.store.background_jobs.registry import ScheduledJob
-from provd.store.background_jobs.scheduler import run_background_jobs
 from provd.store.cluster import rejoins
 from provd.store.database import Db, now
 from provd.store.host_os import config_backup

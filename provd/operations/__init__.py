@@ -2,4 +2,6 @@
 
 It knows no kind of operation. The packages above it define the kinds and their steps, and
 `provd.operation_registry` lists them. The SQL is in `provd.store`.
+
+The supervisor of the daemon's tasks and the scheduler of background jobs are here too.
 """

@@ -37,8 +37,8 @@ from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.lifecycle import ALL_STATES, SETTLED, Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, OperationOptions, Outcome
 from provd.domain.text.wording import ending
+from provd.operations.supervisor import keep_running, reporting_errors
 from provd.store import hosts, operations, steps
-from provd.store.background import keep_running, reporting_errors
 from provd.store.host_changes import AppState, Change
 from provd.store.retry import until_available
 from provd.system.installation import log_command

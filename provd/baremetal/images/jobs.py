@@ -26,7 +26,7 @@ from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound, ProvdError
-from provd.store.background import keep_running, reporting_errors
+from provd.operations.supervisor import keep_running, reporting_errors
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import AppState

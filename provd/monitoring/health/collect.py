@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Sequence
 from datetime import timedelta
 
 from provd.monitoring.health.alerts import CHECK_PROVD, Alert, Finding, Unseen
-from provd.store.background import report_failure
+from provd.operations.supervisor import report_failure
 from provd.store.database import now
 from provd.store.host_changes import AppState
 from provd.system.installation import log_command

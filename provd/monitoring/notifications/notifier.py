@@ -32,8 +32,8 @@ from provd.monitoring.notifications import apprise_client, webhook
 from provd.monitoring.notifications.messages import TEST, News, message_of, news_of
 from provd.monitoring.notifications.outbox import OLDEST, Batch, Outbox, Standing, identity
 from provd.monitoring.notifications.update_results import with_result
+from provd.operations.supervisor import keep_running
 from provd.store import activity, operations
-from provd.store.background import keep_running
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, now, timestamp

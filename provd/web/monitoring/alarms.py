@@ -3,9 +3,9 @@
 from functools import partial
 
 from provd.domain.activity import NewActivity
+from provd.operations.supervisor import reporting_errors
 from provd.parts import Parts
 from provd.status.alerts import alerts_of
-from provd.store.background import reporting_errors
 from provd.web.monitoring import heartbeat
 
 

@@ -10,9 +10,9 @@ from attrs import evolve
 
 from provd.domain.background_jobs import BackgroundJob, JobVerdict, Record, due_in
 from provd.domain.errors import StoreUnavailable
+from provd.operations.scheduler import run_background_jobs
 from provd.store.background_jobs import records
 from provd.store.background_jobs.registry import ScheduledJob
-from provd.store.background_jobs.scheduler import run_background_jobs
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import connect, migrate, migrations, now, open_store, timestamp
 from provd.store.host_changes import AppState

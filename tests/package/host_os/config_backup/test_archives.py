@@ -25,9 +25,9 @@ from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.cleanup import SavedFilesCleanup, confirmed_time
 from provd.host_os.config_backup.storage.spool import CHUNK
 from provd.host_os.restore.coverage import Selection
+from provd.operations.scheduler import run_background_job
 from provd.proxmox.ssh.shell import shell
 from provd.store import hosts, operations
-from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.database import now, open_store
 from provd.system.ssh.paramiko_session import ParamikoSession
 

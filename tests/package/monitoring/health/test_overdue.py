@@ -22,10 +22,10 @@ from provd.domain.updates.packages import Updates
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Unseen
 from provd.monitoring.health.overdue import LONGEST_OPERATION, of_background_jobs
 from provd.monitoring.health.self_checks import THREADS
+from provd.operations.scheduler import run_background_job
 from provd.status.alerts import findings_of
 from provd.store import activity
 from provd.store.background_jobs.registry import ScheduledJob
-from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.updates.pending import UPDATES, PendingUpdates

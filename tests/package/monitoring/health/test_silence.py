@@ -16,10 +16,10 @@ from provd.domain.lifecycle import State
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.monitoring.health.overdue import LONGEST_OPERATION
 from provd.monitoring.health.watch import _seen
+from provd.operations.scheduler import run_background_job
 from provd.status import alerts as rules
 from provd.store import activity
 from provd.store.background_jobs.registry import ScheduledJob
-from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.store.updates import pending

@@ -6,8 +6,8 @@ from click.testing import CliRunner
 
 from provd.cli.recovery import forecast
 from provd.domain.recovery.forecast.result import Origin
+from provd.operations.scheduler import run_background_job
 from provd.recovery.forecast.service import FORECAST
-from provd.store.background_jobs.scheduler import run_background_job
 
 BACKUP = Origin.BACKUP
 NOTHING = Origin.NOTHING

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 import trio
 
-from provd.store.background import keep_running, keep_serving
+from provd.operations.supervisor import keep_running, keep_serving
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
 from provd.store.host_changes import AppState

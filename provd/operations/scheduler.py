@@ -11,7 +11,7 @@ import trio
 from provd.domain.background_jobs import due_in
 from provd.domain.errors import ProvdError, flatten_errors
 from provd.domain.text.wording import duration
-from provd.store.background import keep_running, report_failure
+from provd.operations.supervisor import keep_running, report_failure
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import AppState
