@@ -1,10 +1,11 @@
-"""Runs all parts of the daemon in one nursery."""
+"""Runs the daemon. `servers` and `loops` list its tasks, and `start_tasks` starts them."""
 
 import fcntl
 import logging
 import os
 import resource
 import signal
+import ssl
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, nullcontext
 from datetime import datetime, timedelta
@@ -80,6 +81,95 @@ class Listeners:
     commands: socket
 
 
+Serve = Callable[..., Awaitable[None]]
+Loop = Callable[[], Awaitable[object]]
+
+# The stages of the start, in their order. That of a server is also its name in the log.
+OPERATIONS = "the operations"
+IMAGES = "the image server"
+PXE = "PXE boot"
+WEB = "the web server"
+COMMANDS = "the server for commands"
+READY = "ready"
+
+
+def servers(
+    parts: Parts, listeners: Listeners, tls: ssl.SSLContext | None
+) -> Iterator[tuple[str, Serve | None]]:
+    """Yield the servers in their start order, with None for one that is off.
+
+    Each is built only when the one before it listens, so that DHCP does not wait for the web app.
+    """
+    baremetal = parts.baremetal
+
+    # HTTP: kernels, initrds and ISOs
+    files = ServedFiles(
+        baremetal.installer_access, baremetal.tool_starter.tool_access, baremetal.image_samples
+    )
+    images = partial(image_server.serve, files, baremetal.downloads)
+    yield IMAGES, with_duplicate_sockets(images, [listeners.images])
+
+    # DHCP and TFTP
+    on_change = parts.app_state.page_signal.notify
+    pxe = partial(boot_servers.serve, parts.config, baremetal.boot, baremetal.boot_policy, on_change)
+    yield PXE, pxe if parts.config.pxe.enabled else None
+
+    # HTTP and HTTPS: pages, API, boot scripts and answer files. The local socket serves the same app.
+    app = create_app(parts)
+    extension.install(app, parts.environ)
+    yield WEB, with_duplicate_sockets(partial(server.serve, app, tls=tls), listeners.web)
+    yield COMMANDS, with_duplicate_sockets(partial(server.serve, app), [listeners.commands])
+
+
+def loops(parts: Parts) -> Mapping[str, Mapping[str, Loop]]:
+    """Return the loops by their names, under the stage before which they start."""
+    app_state = parts.app_state
+    baremetal = parts.baremetal
+    monitoring = parts.monitoring
+    self_backup = parts.admin.self_backup
+    updates = parts.updates
+    return {
+        OPERATIONS: {
+            "the measurement of delays": parts.loop_delay.measure,
+        },
+        IMAGES: {
+            "the activity log": app_state.serve,
+            "the boot progress": baremetal.boot_tracker.serve,
+            "the reset of hanging machines": baremetal.network_start.watch,
+            "the log of late boots": partial(log_late_boots, parts),
+        },
+        PXE: {
+            "the record of boot loaders": baremetal.loader_records.serve,
+            **({"the search for shim": baremetal.shim_finder.serve} if parts.config.pxe.enabled else {}),
+        },
+        WEB: {
+            "the inventory's outbox": parts.provisioning.inventory.serve,
+            "the cluster watch": monitoring.cluster_monitor.serve,
+            "the watch of the nodes": monitoring.node_watch.serve,
+            "the list of guests": monitoring.node_watch.guests.serve,
+            "the renewal of the API token": parts.proxmox.own_token.serve,
+            "the notifications": monitoring.notifier.serve,
+            "the alarms": partial(monitoring.alerting.serve, partial(findings_of, parts)),
+            "the search for newer backups": self_backup.copies.search_while_off,
+            "the lock-out of the former provd": self_backup.handover.serve,
+            "the check for a takeover": self_backup.copies.lockout.serve,
+            "the schedule of updates": updates.scheduler.serve,
+            "the preview of reboots": updates.restart_previews.serve,
+            "the clean-up of test machines": parts.provisioning.selftest_machines.serve,
+            "the notification of pending updates": partial(
+                pending_updates.serve, app_state, updates.pending.nodes
+            ),
+        },
+        READY: {
+            "the watchdog": partial(systemd.feed_watchdog, systemd.watchdog_interval(parts.environ)),
+            "the background jobs": partial(run_background_jobs, app_state),
+            "the sign-in link": partial(first_access.log_sign_in_links, parts.config, parts.store),
+            "the check of URL and clock": parts.admin.background_checks.watch,
+            "the health check": partial(watch_health, parts),
+        },
+    }
+
+
 async def run(
     config: Config,
     environ: Mapping[str, str] = os.environ,
@@ -135,81 +225,8 @@ async def run_parts(
         config = evolve(config, certificate_fingerprint=fingerprint)
     async with open_parts(config, environ) as parts, trio.open_nursery() as services:
         add_background_jobs(parts, https_expiry(config))
-        # Every task runs in one of these, so that only a failure to start ends the daemon.
-        running = partial(keep_running, parts.app_state)
-        serving = partial(keep_serving, parts.app_state)
-        services.start_soon(running, "the measurement of delays", parts.loop_delay.measure)
-        await services.start(stop_on_signal, runtime, services.cancel_scope, parts)
-        watch_types = partial(parts.server_types.watch, partial(report_server_types, parts))
-        await services.start(serving, "the watch of server-types.yaml", watch_types)
-        await first_access.accept_environment_token(parts.app_state, environ)
-        await first_access.follow_configured_cluster(parts.app_state, parts.proxmox.connection)
-
-        # Before any machine can ask what to boot.
-        await services.start(resume_operations, parts, RunMarker(runtime_dir(environ), parts.store))
-
-        services.start_soon(running, "the activity log", parts.app_state.serve)
-        services.start_soon(running, "the boot progress", parts.baremetal.boot_tracker.serve)
-        services.start_soon(running, "the reset of hanging machines", parts.baremetal.network_start.watch)
-        services.start_soon(running, "the log of late boots", partial(log_late_boots, parts))
-        files = ServedFiles(
-            parts.baremetal.installer_access,
-            parts.baremetal.tool_starter.tool_access,
-            parts.baremetal.image_samples,
-        )
-        images = with_duplicate_sockets(
-            partial(image_server.serve, files, parts.baremetal.downloads), [listeners.images]
-        )
-        await services.start(serving, "the image server", images)
-        services.start_soon(running, "the record of boot loaders", parts.baremetal.loader_records.serve)
-        if config.pxe.enabled:
-            services.start_soon(running, "the search for shim", parts.baremetal.shim_finder.serve)
-            network_boot = partial(
-                boot_servers.serve,
-                config,
-                parts.baremetal.boot,
-                parts.baremetal.boot_policy,
-                parts.app_state.page_signal.notify,
-            )
-            await services.start(serving, "PXE boot", network_boot)
-        services.start_soon(running, "the inventory's outbox", parts.provisioning.inventory.serve)
-        services.start_soon(running, "the cluster watch", parts.monitoring.cluster_monitor.serve)
-        services.start_soon(running, "the watch of the nodes", parts.monitoring.node_watch.serve)
-        services.start_soon(running, "the list of guests", parts.monitoring.node_watch.guests.serve)
-        services.start_soon(running, "the renewal of the API token", parts.proxmox.own_token.serve)
-        services.start_soon(running, "the notifications", parts.monitoring.notifier.serve)
-        services.start_soon(
-            running, "the alarms", partial(parts.monitoring.alerting.serve, partial(findings_of, parts))
-        )
-        services.start_soon(
-            running, "the search for newer backups", parts.admin.self_backup.copies.search_while_off
-        )
-        services.start_soon(
-            running, "the lock-out of the former provd", parts.admin.self_backup.handover.serve
-        )
-        services.start_soon(running, "the check for a takeover", parts.admin.self_backup.copies.lockout.serve)
-        services.start_soon(running, "the schedule of updates", parts.updates.scheduler.serve)
-        services.start_soon(running, "the preview of reboots", parts.updates.restart_previews.serve)
-        services.start_soon(
-            running, "the clean-up of test machines", parts.provisioning.selftest_machines.serve
-        )
-        announce = partial(pending_updates.serve, parts.app_state, parts.updates.pending.nodes)
-        services.start_soon(running, "the notification of pending updates", announce)
-        app = create_app(parts)
-        extension.install(app, environ)
-        web = with_duplicate_sockets(partial(server.serve, app, tls=tls), listeners.web)
-        await services.start(serving, "the web server", web)
-        commands = with_duplicate_sockets(partial(server.serve, app), [listeners.commands])
-        await services.start(serving, "the server for commands", commands)
+        await start_tasks(services, parts, runtime, listeners, tls)
         log.info("listening on %s, web interface at %s", config.server.listen, config.dashboard_url)
-
-        watchdog = partial(systemd.feed_watchdog, systemd.watchdog_interval(environ))
-        services.start_soon(running, "the watchdog", watchdog)
-        services.start_soon(run_background_jobs, parts.app_state)
-        sign_in = partial(first_access.log_sign_in_links, config, parts.store)
-        services.start_soon(running, "the sign-in link", sign_in)
-        services.start_soon(running, "the check of URL and clock", parts.admin.background_checks.watch)
-        services.start_soon(running, "the health check", partial(watch_health, parts))
         systemd.notify("READY=1")
         on_ready(parts)
         due = partial(parts.admin.settings.wait_until_due, partial(reload_blocker, parts))
@@ -218,6 +235,36 @@ async def run_parts(
         log.info("applying the changed settings: %s", ", ".join(parts.admin.settings.pending) or "all")
         services.cancel_scope.cancel(reason="the settings changed")
     return changed
+
+
+async def start_tasks(
+    nursery: trio.Nursery, parts: Parts, runtime: Runtime, listeners: Listeners, tls: ssl.SSLContext | None
+) -> None:
+    """Resume the operations, then start each server after the loops that precede it.
+
+    The supervisor starts a task again after an error, so that only a failure to start ends the daemon.
+    """
+    app_state = parts.app_state
+    loop_table = loops(parts)
+
+    def start_loops(before: str) -> None:
+        for name, loop in loop_table.get(before, {}).items():
+            nursery.start_soon(keep_running, app_state, name, loop)
+
+    start_loops(before=OPERATIONS)
+    await nursery.start(stop_on_signal, runtime, nursery.cancel_scope, parts)
+    watch_types = partial(parts.server_types.watch, partial(report_server_types, parts))
+    await nursery.start(keep_serving, app_state, "the watch of server-types.yaml", watch_types)
+    await first_access.accept_environment_token(app_state, parts.environ)
+    await first_access.follow_configured_cluster(app_state, parts.proxmox.connection)
+
+    # Before any machine can ask what to boot.
+    await nursery.start(resume_operations, parts, RunMarker(runtime_dir(parts.environ), parts.store))
+    for name, serve in servers(parts, listeners, tls):
+        start_loops(before=name)
+        if serve is not None:
+            await nursery.start(keep_serving, app_state, name, serve)
+    start_loops(before=READY)
 
 
 def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
@@ -241,9 +288,7 @@ def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
         app_state.background_jobs.add(job)
 
 
-def with_duplicate_sockets(
-    serve: Callable[..., Awaitable[None]], sockets: Sequence[socket]
-) -> Callable[..., Awaitable[None]]:
+def with_duplicate_sockets(serve: Serve, sockets: Sequence[socket]) -> Serve:
     """Wrap `serve` so that each start gets new duplicates of the sockets, because a server closes them."""
     return lambda task_status: serve([listener.dup() for listener in sockets], task_status=task_status)
 
