@@ -8,6 +8,7 @@ from provd.cluster.drain.steps import END_MAINTENANCE
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
 from provd.domain.health import Contact, Reading
 from provd.domain.hosts import Host
+from provd.domain.operations import Stage
 from provd.store import steps, unfinished_steps
 from provd.store.cluster import departures, nodes, way_back
 from provd.store.database import Db
@@ -52,7 +53,8 @@ def _has_left(db: Db, host: Host) -> bool:
         return True
     is_held = unfinished_steps.RELEASE_GUESTS in unfinished_steps.steps(db, host.id)
     has_joined = "join" in steps.done_since(db, host.id, *NEW_SYSTEM_STEPS)
-    return host.hostname in departures.gone(db) and not (is_held or has_joined)
+    is_gone = host.hostname in departures.gone(db) and departures.last_stage(db, host.id) is Stage.LEFT
+    return is_gone and not (is_held or has_joined)
 
 
 def for_suspended_jobs(db: Db, host: Host) -> Iterator[str]:

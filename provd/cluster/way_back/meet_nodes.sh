@@ -14,6 +14,12 @@ has_met() {
     [ "${nodes:-0}" -gt 1 ]
 }
 
+# The owner's command can have replaced the link with the only copy of the key.
+take_key_back() {
+    [ "$(readlink "$key")" != "$volatile_key" ] || rm -f "$key" || return
+    rm -f "$volatile_key"
+}
+
 wait_for_nodes() {
     until has_met; do
         [ "$((seconds -= 1))" -gt 0 ] || return 3
@@ -21,17 +27,32 @@ wait_for_nodes() {
     done
 }
 
+# Before pve-guests goes on, pmxcfs has to take over the files of the other nodes, or to notice the lost quorum.
+resume_guests() {
+    sleep 5
+    systemctl kill --signal=CONT pve-guests
+}
+
+# Ends the script if the node has its key, perhaps from its owner. Without corosync, its HA would reset it.
+exit_if_enabled() {
+    [ -e "$key" ] || return 0
+    systemctl start corosync && wait_for_nodes || exit
+    exit_after_meeting
+}
+
+# A signal can have ended an earlier run while pve-guests was paused.
+exit_after_meeting() {
+    trap - EXIT
+    [ "$(systemctl is-active pve-guests)" != activating ] || resume_guests
+    exit 0
+}
+
 # An earlier run could let pve-guests go on during this one.
 exec 9>"${PROVD_ROOT:-}/run/provd-meet-nodes.lock"
 flock -w 60 9 || { echo "An earlier attempt is still running." >&2 && exit 1; }
-# A reboot or a signal has ended an earlier run.
-[ "$(readlink "$key")" != "$volatile_key" ] || rm -f "$key" "$volatile_key" || exit
-has_met && exit
-# It is enabled already, perhaps by hand. Without corosync, its HA services would reset it.
-if [ -e "$key" ]; then
-    systemctl start corosync && wait_for_nodes
-    exit
-fi
+take_key_back || exit
+has_met && exit_after_meeting
+exit_if_enabled
 
 # sshd answers before the boot has reached pve-guests. Without quorum, pveproxy delays that by 80 seconds.
 boot_seconds=120
@@ -41,14 +62,16 @@ while [ "$(systemctl is-active pve-guests)" = inactive ] && systemctl list-jobs 
 done
 if [ "$(systemctl is-active pve-guests)" = activating ]; then
     systemctl kill --signal=STOP pve-guests || exit
-    # Before it goes on, pmxcfs has to take over the files of the other nodes, or to notice the lost quorum.
-    trap 'sleep 5; systemctl kill --signal=CONT pve-guests' EXIT
+    trap resume_guests EXIT
 fi
 # corosync needs the key only to start. If that survived a reboot, the node would start its guests.
 cp -fp "$key.disarmed-by-provd" "$volatile_key" && ln -s "$volatile_key" "$key" &&
     systemctl start corosync >/dev/null 2>&1
 status=$?
-rm -f "$key" "$volatile_key"
-[ "$status" -eq 0 ] && wait_for_nodes && cp -p "$key.disarmed-by-provd" "$key" && exit
+take_key_back
+# A full disk must not leave half a key.
+[ "$status" -eq 0 ] && wait_for_nodes && cp -fp "$key.disarmed-by-provd" "$key.new-of-provd" &&
+    mv -f "$key.new-of-provd" "$key" && exit
+exit_if_enabled
 systemctl stop corosync >/dev/null 2>&1 || { trap - EXIT && exit 1; }
 exit 3

@@ -24,6 +24,8 @@ class System:
     boot_id: str
     is_disabled: bool
     """Whether its corosync is off and has no key, or it starts no guest by itself."""
+    needs_enabling: bool
+    """Whether it is disabled, or only its corosync runs again, after an interrupted `meet_nodes.sh`."""
     config_version: str
     key_digest: str
     host_digest: str
@@ -39,6 +41,7 @@ class System:
         return cls(
             boot_id="".join(facts["boot"]),
             is_disabled=bool(facts["disabled"]),
+            needs_enabling=bool(facts["disabled"] or facts["unfinished"]),
             config_version="".join(facts["version"]),
             key_digest="".join(facts["key"]),
             host_digest="".join(facts["host"]),

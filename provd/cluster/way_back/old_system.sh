@@ -21,6 +21,7 @@ boot="$(cat "$r/proc/sys/kernel/random/boot_id")" || exit
 echo "boot $boot"
 echo "host $(cat "$r"/etc/ssh/ssh_host_*.pub 2>/dev/null | sha256sum)"
 [ ! -e "$drop_in" ] || echo disabled
+[ ! -e "$key.disarmed-by-provd" ] || echo unfinished
 if [ ! -e "$key" ] && [ -e "$key.disarmed-by-provd" ]; then
     key="$key.disarmed-by-provd"
     systemctl -q is-active corosync || echo disabled

@@ -118,7 +118,8 @@ class OldSystems:
         elif obstacle := record.obstacle or context.store.read(
             partial(_later_operation, context.host_id, record)
         ):
-            if is_in_use and not record.is_back:  # The owner has enabled it. The rest waits for a repair.
+            if system is not None and is_in_use and not system.needs_enabling and not record.is_back:
+                # The owner has enabled it. The rest waits for a repair.
                 await context.app_state.change(partial(_accept_return, context, record))
             await _tell_owner(context, obstacle=obstacle)
         elif system is not None and not is_about_to_reboot(record, system):

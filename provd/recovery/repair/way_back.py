@@ -74,7 +74,7 @@ async def _catch_up(context: Context) -> None:
     try:
         entry = (await admin.cluster(None, avoid=node)).node(node)
     except ClusterFailed as exc:
-        if system.is_disabled or not system.is_same(record) or not await _has_quorum(context):
+        if system.needs_enabling or not system.is_same(record) or not await _has_quorum(context):
             await _enable_alone(context, record, system, exc)
         await context.app_state.change(partial(record_return, context, record))
         return

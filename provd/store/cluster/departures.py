@@ -8,7 +8,7 @@ from datetime import datetime
 
 from attrs import frozen
 
-from provd.domain.hosts import OperationId
+from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Kind, Stage
 from provd.store.database import Db, parse_timestamp, timestamp
@@ -92,6 +92,16 @@ def gone(db: Db) -> frozenset[str]:
         (Stage.LEFT, Kind.REPLACE, State.READY),
     )
     return frozenset(row[0] for row in rows)
+
+
+def last_stage(db: Db, host_id: HostId) -> Stage | None:
+    """Return how far the host's newest departure from its cluster has got, or None if it has had none."""
+    row = db.execute(
+        """SELECT stage FROM departures JOIN operations ON id = operation_id
+            WHERE host_id = ? ORDER BY id DESC LIMIT 1""",
+        (host_id,),
+    ).fetchone()
+    return Stage(row["stage"]) if row is not None else None
 
 
 def changing(db: Db, *, except_for: OperationId | None = None) -> frozenset[str]:

@@ -97,3 +97,25 @@ async def test_the_key_stays_on_disk_after_an_interruption(tmp_path, reboots, co
     assert (await node.run(command)).exit_status == exit_status
     shutil.rmtree(tmp_path / "run")
     assert node.files("usr/", "loaded", f"{KEY}.units-of-provd") == {key: "secret"}
+
+
+@pytest.mark.parametrize("moment", ["systemctl list-jobs", "systemctl start", "sleep 1"])
+async def test_a_node_that_its_owner_enables_meanwhile_keeps_its_key_and_its_corosync(tmp_path, moment):
+    node = FakeRoot(tmp_path)
+    node.put(f"{KEY}.disarmed-by-provd", "secret", 0o400)
+    owner = f'[ "${{0##*/}} $1" != "{moment}" ] || mv -f {KEY}.disarmed-by-provd {KEY} 2>/dev/null; true'
+    node.program("corosync-quorumtool")
+    node.program("sleep", owner)
+    node.program("systemctl", f'[ "$1" != is-active ] || echo inactive; {owner}')
+    assert (await node.run(shell(SCRIPT, "2"))).exit_status == 3
+    assert node.files("usr/", "run/") == {KEY: "secret"}
+    assert "systemctl stop corosync" not in node.calls()
+
+
+async def test_guests_that_an_interrupted_run_has_paused_go_on_once_the_node_has_met_another(tmp_path):
+    node = FakeRoot(tmp_path)
+    node.program("corosync-quorumtool", 'echo "Nodes: 2"')
+    node.program("sleep")
+    node.program("systemctl", '[ "$1" != is-active ] || echo activating')
+    assert (await node.run(shell(SCRIPT, "2"))).exit_status == 0
+    assert node.calls()[-1] == f"systemctl {GO_ON}"

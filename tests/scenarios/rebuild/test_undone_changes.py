@@ -10,13 +10,13 @@ import trio
 from deploy.lab.cluster import services
 from deploy.lab.cluster.corosync.membership import set_votes
 from deploy.lab.cluster.node.machine import Machine as PveRoot
-from deploy.lab.cluster.node.machine import environment_of
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.boot.firmware import NETWORK
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase
 from provd.cluster.connect.forget import not_undone
 from provd.domain.activity import Event
+from provd.recovery.repair.old_systems import OLD_SYSTEMS
 from provd.store.monitoring import node_readings
 from scenarios.rebuild.failed_boots import HOST, NAME, STAGES, hanging, node_of
 from scenarios.recovery.following_advice import follow, until
@@ -26,12 +26,6 @@ from support.daemon.command import provd
 from support.daemon.world import patch_daemons
 
 pytestmark = pytest.mark.simulated
-
-
-async def type_at_console(node, line):
-    root = node.machine.root
-    with node.world.judge.while_owner_types():
-        await trio.run_process(["sh", "-c", line.replace(" /etc", f" {root}/etc")], env=environment_of(root))
 
 
 async def alerts(world):
@@ -141,7 +135,7 @@ async def test_the_commands_at_a_removal_undo_all_changes(tmp_path, size, ending
 
         await reset(node)
         for command in commands:
-            await type_at_console(node, command)
+            await node.type_at_console(command)
         state = world.cluster.read()
         assert all(world.node_states().values())
         assert running(world) == set(node.before["guests"])
@@ -208,6 +202,49 @@ async def test_a_node_with_most_votes_is_disabled_again_if_it_stays_alone(tmp_pa
         set_link(node, is_up=True)
         assert (await node.repair())["outcome"] == "done"
         assert (all(world.node_states().values()), running(world)) == (True, {100, 101, 102})
+
+
+async def test_a_node_that_meets_the_others_after_a_cancelled_repair_still_gets_enabled(
+    tmp_path,
+):
+    async with node_of(tmp_path, 2, ha=True) as node:
+        world = node.world
+        system = PveRoot(node.machine.root)
+        with world.cluster.edit() as state:
+            set_votes(state, NAME, 2)
+        await node.cancel(rebuild := await hanging(node))
+        await reset_without_link(node)
+        repair = {"id": rebuild["id"] + 1}
+        await world.reported(repair, Event.REPAIR_STARTED)
+        await until(lambda: system.read().corosync)
+        await node.cancel(repair)
+        set_link(node, is_up=True)
+        await until(system.path("/etc/corosync/authkey").exists)
+        await trio.sleep(2 * OLD_SYSTEMS.every.total_seconds())
+        assert "return_old_system" in await node.unfinished()
+
+        assert (await node.repair())["outcome"] == "done"
+        assert system.read().disabled_units == []
+        assert [path.name for path in node.machine.root.glob("etc/corosync/authkey*")] == ["authkey"]
+
+
+async def test_a_cancelled_replacement_does_not_count_as_a_departure_in_the_advice(tmp_path):
+    async with node_of(tmp_path, 3, ha=True) as node:
+        world = node.world
+        with world.cluster.edit() as state:
+            state.guests[:] = [guest for guest in state.guests if guest.vmid != 101]
+        await world.until_over(await world.call("POST", f"{HOST}/maintenance", {}, expect=202))
+        await world.power_off(node.machine)
+        disks = [node.machine.hardware.disks[0].serial]
+        request = {"old_system_is_off": True, "force": ["disks", "snapshot"], "disks": disks}
+        replacement = await world.call("POST", f"{HOST}/replace", request, expect=202)
+        await world.until({"id": 1}, "pxe_ready")
+        await node.cancel(replacement)
+        await reset(node)
+        await world.call("POST", "/api/cluster")
+        advice = " ".join((await world.call("GET", "/api/cluster/connection/unfinished"))["changes"])
+        assert "node-maintenance disable pve3" in advice
+        assert "pvesr delete" not in advice
 
 
 async def test_the_recovery_repairs_an_old_system_that_waits_for_its_owner(tmp_path):
