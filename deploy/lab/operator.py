@@ -143,7 +143,10 @@ class Operator:
             return True
         if host.get("operation_id") is None:
             return False
-        steps = (await self._get(f"/api/operations/{host['operation_id']}/progress"))["steps"]
+        path = f"/api/operations/{host['operation_id']}"
+        if not host["armed_until"] and (await self._get(path))["kind"] == "rehearsal":
+            return False  # provd still runs its last checks, and would send the machine to its local disk.
+        steps = (await self._get(f"{path}/progress"))["steps"]
         return any(step["step"] == "live" and step["place"] == "here" for step in steps)
 
     async def _get(self, path: str) -> Any:

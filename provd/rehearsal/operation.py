@@ -13,6 +13,7 @@ from provd.operations.step import Step
 from provd.provisioning.rebuild.operation import choose_image
 from provd.provisioning.wipe.disks import check_idle_and_unprotected
 from provd.rehearsal import steps
+from provd.rehearsal.early_boot import despite_early_boot
 from provd.rehearsal.options import RehearsalOptions
 from provd.store import hosts
 from provd.store.baremetal import rehearsals
@@ -60,7 +61,7 @@ REHEARSAL = Definition(
             "live",
             "Boot the installer",
             [
-                *if_restarted(steps.REBOOT_INTO_PXE),
+                *if_restarted(despite_early_boot(steps.REBOOT_INTO_PXE)),
                 steps.REACH_INSTALLER,
                 *if_restarted(reboot.WAIT_FOR_BOOT),
             ],

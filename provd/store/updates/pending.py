@@ -167,6 +167,14 @@ def set_before_restart(db: Db, operation_id: OperationId, running: Running) -> N
     )
 
 
+def set_boot_before_restart(db: Db, operation_id: OperationId, boot_id: str) -> None:
+    """Record another boot as the one that the reboot must end. What has to work afterwards stays the same."""
+    db.execute(
+        "UPDATE updates SET before_restart = json_set(before_restart, '$.boot_id', ?) WHERE operation_id = ?",
+        (boot_id, operation_id),
+    )
+
+
 def withdraw_restart(db: Db, operation_id: OperationId) -> None:
     """Forget that the operation has requested a reboot."""
     db.execute("UPDATE updates SET before_restart = NULL WHERE operation_id = ?", (operation_id,))

@@ -53,7 +53,8 @@ async def request_reboot(
 
     If the operator has allowed it, the remaining guests are shut down first. A repeated call requests no
     second reboot. The operation holds the membership lock until the node is verified. `prepare_boot` runs
-    after the gate, and returns a command for the node to run right before its reboot.
+    after the gate, and returns a command for the node to run right before its reboot. An earlier boot has
+    missed that preparation, and raises `ClusterFailed`.
     """
     node = context.node
     restart = restart_of(context)
@@ -75,7 +76,11 @@ async def request_reboot(
         context, begin, also=apt_obstacle, seconds=prepare.READY_SECONDS
     )
     await _arm(context)
-    last_command = await prepare_boot(context) if prepare_boot is not None else ""
+    last_command = ""
+    if prepare_boot is not None:
+        last_command = await prepare_boot(context)
+        if await has_restarted(context, running):
+            raise ClusterFailed(f"{node} has rebooted before provd had prepared its boot")
     guests = frozenset[int]()
     if update_progress(context).shut_down_guests:
         guests = await shutdown.mark_start_unfinished(context, await restart.running_guests())
