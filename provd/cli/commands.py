@@ -6,6 +6,7 @@ functions that need them.
 
 from collections.abc import Mapping, Sequence
 from copy import copy
+from functools import partial
 from inspect import cleandoc
 from pathlib import Path
 from pkgutil import resolve_name
@@ -16,6 +17,7 @@ from provd import __version__
 from provd.cli.client import Client
 from provd.cli.deprecated import commands as deprecated_commands
 from provd.cli.errors import EXIT_INTERRUPTED, Blocked, Failed, WrongUse
+from provd.cli.older_daemon import explaining_older_daemon
 from provd.cli.output import print_checks
 from provd.cli.tree.grouped_help import RootGroup, show_all_commands
 from provd.cli.tree.lazy import LazyCommands
@@ -225,6 +227,8 @@ def _prepare(command: click.Command, path: str) -> None:
     """
     # Lists show the whole first paragraph. click would cut it off.
     command.short_help = " ".join(cleandoc(command.help or "").partition("\n\n")[0].split())
+    if command.callback is not None:
+        command.callback = partial(explaining_older_daemon, command.callback)
     if isinstance(command, click.Group):
         _add_subcommands(command, path)
         return

@@ -153,7 +153,7 @@ def volumes(
             if volume["can_use"]:
                 click.echo(f"  provd host volumes {name} --use-old {volume['volume']}")
             click.echo(f"  provd host volumes {name} --give-up {volume['volume']}")
-            if volume["can_delete"]:
+            if volume.get("can_delete"):
                 click.echo(f"  provd host volumes {name} --give-up {volume['volume']} --delete")
 
 

@@ -138,7 +138,7 @@ def rescue(
         | chosen_fields({"from_replica": vmid in replicas})
         for vmid in chosen
     ]
-    body: Json = {"leave_out": leave_out, "guests": choices, **consents}
+    body: Json = {"leave_out": leave_out, "guests": choices} | chosen_fields(consents)
     plan, asked = plan_rescue(client, path, body, asks=can_ask(yes) and not dry_run)
     refused = with_outdated_backup(plan) if yes and not accept_old_backup else []
     if yes:
@@ -218,7 +218,7 @@ def start_rescue(
     """Confirm and start a rescue as it was shown. Returns None at once if it has nothing to do."""
     coming = with_verdict(plan, "comes", "needs_consent") if accepts else with_verdict(plan, "comes")
     staying = {guest["vmid"] for guest in with_verdict(plan, "needs_consent") if not accepts}
-    has_old_data = any(old["vmid"] not in staying for old in plan["old_data"])
+    has_old_data = any(old["vmid"] not in staying for old in plan.get("old_data", ()))
     if not (coming or has_old_data or plan["needs_lower_votes"]):
         return None
     confirm(_question(plan, coming, asks_whether_off="old_system_is_off" in asked), yes)
@@ -250,7 +250,7 @@ def _question(
     if coming:
         effects.append(f"rescues {counted(coming, 'guest')}")
     for verb, is_kept in (("keeps", True), ("discards", False)):
-        if guests := [old for old in plan["old_data"] if old["is_kept"] == is_kept]:
+        if guests := [old for old in plan.get("old_data", ()) if old["is_kept"] == is_kept]:
             effects.append(f"{verb} the old data of {counted(guests, 'guest')}")
     sentences = [f"This {', and '.join(effects)}."]
     sentences += [
