@@ -16,7 +16,16 @@ from urllib.parse import quote, urlencode
 import click
 
 from provd.cli import views
-from provd.cli.errors import Blocked, Failed, NoSuchResource, NotAccepted, Unanswered, Unreachable, WrongUse
+from provd.cli.errors import (
+    Blocked,
+    Failed,
+    NoSuchResource,
+    NotAccepted,
+    TooSoon,
+    Unanswered,
+    Unreachable,
+    WrongUse,
+)
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import capitalized
 from provd.system.http.local_socket import SERVICE, socket_path
@@ -296,7 +305,7 @@ def error_of_response(status: int, content_type: str, body: bytes) -> click.Clic
         return WrongUse(detail, document.get("errors", ()), document.get("field"))
     if "field" in document:
         return Unanswered(detail, document["field"], capitalized(document.get("cause", detail)))
-    return NoSuchResource(detail) if status == 404 else Failed(detail)
+    return {404: NoSuchResource, 429: TooSoon}.get(status, Failed)(detail)
 
 
 def _target(path: str, query: dict[str, object]) -> str:

@@ -22,6 +22,10 @@ class NoSuchResource(Failed):
     """provd does not have the route or the object of the request."""
 
 
+class TooSoon(Failed):
+    """provd has just done the same, and does not repeat it yet."""
+
+
 class Unanswered(Failed):
     """provd needs one more field in the request. `field` names it, and `cause` says why."""
 

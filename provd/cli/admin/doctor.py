@@ -8,8 +8,8 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client
-from provd.cli.errors import Blocked, Failed, Unreachable, WrongUse
-from provd.cli.output import confirm, output_option, print_checks, print_json, yes_option
+from provd.cli.errors import Blocked, Failed, TooSoon, Unreachable, WrongUse
+from provd.cli.output import age, confirm, output_option, print_checks, print_json, yes_option
 from provd.cli.output_file import FILE, STDOUT, default_file, describe_file, writing
 from provd.domain.errors import ConfigError
 from provd.system import clock
@@ -48,7 +48,13 @@ def doctor(client: Client, router: str | None, no_probe: bool, listen: float, ou
 
         found = examine_network(client.config_file, None if no_probe else listen)
     else:
-        found = client.request("GET" if no_probe else "POST", "/api/doctor", returns=views.DoctorView)
+        try:
+            found = client.request("GET" if no_probe else "POST", "/api/doctor", returns=views.DoctorView)
+        except TooSoon:
+            found = client.get("/api/doctor", returns=views.DoctorView)
+            click.echo(
+                f"provd has just run these checks, so this is the result of {age(found['at'])}.", err=True
+            )
     if output == "json":
         print_json(findings(found))
     elif found["checks"]:

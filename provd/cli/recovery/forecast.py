@@ -185,16 +185,22 @@ def _print_details(node: NodeForecast) -> None:
             for guest in scenario.guests
         ]
 
-    click.secho(f"\nDetails of {node.node}", bold=True)
-    if rows := [(*cells, part, labels) for cells, part, labels in _by_result(node, results)]:
+    rows = [(*cells, part, labels) for cells, part, labels in _by_result(node, results)]
+    remarks = [(f"{labels}: {text}", part) for text, part, labels in _by_result(node, _remarks)]
+    notes = [
+        f"If the {part} is lost: {sentence}" if part else sentence
+        for sentence, part in (*remarks, *_merged(node, _consequences))
+    ]
+    if node.settings_at:
+        notes.append(f"Its configuration backup is {wording.age(node.settings_at, node.at)} old.")
+    if rows or notes:
+        click.secho(f"\nDetails of {node.node}", bold=True)
+    if rows:
         only_if = "if it loses" if any(row[3] for row in rows) else ""
         header = ("comes back from", "age of data", "would run", only_if, "guests")
         print_table(header, rows, none="", indent="  ")
-    notes = [(f"{labels}: {text}", part) for text, part, labels in _by_result(node, _remarks)]
-    for sentence, part in (*notes, *_merged(node, _consequences)):
-        _print_wrapped("  - ", f"If the {part} is lost: {sentence}" if part else sentence)
-    if node.settings_at:
-        _print_wrapped("  - ", f"Its configuration backup is {wording.age(node.settings_at, node.at)} old.")
+    for note in notes:
+        _print_wrapped("  - ", note)
 
 
 def _by_result(

@@ -242,8 +242,11 @@ def _by_reason(unfit: Mapping[backups.ListedBackup, str]) -> list[str]:
 def _is_limited(guest_query: GuestQuery, name: str) -> bool:
     """Whether this backup storage is on another machine, and no online node may use it."""
     storage = guest_query.storages.get(name)
-    if storage is None or storage.disable or not storage.is_shared or storage.needs_shared_flag:
+    if storage is None or storage.disable or not storage.is_shared:
         return False
+    dead = guest_query.node
+    if storage.needs_shared_flag and guest_query.locate(backups_in(name), dead).node == dead.lower():
+        return False  # In spite of its flag, it is on a disk of the dead node.
     return not guest_query.is_served_by_dead(name) and not any(map(storage.is_on, guest_query.view.online))
 
 

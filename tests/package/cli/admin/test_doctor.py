@@ -3,11 +3,16 @@
 import json
 import os
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from deploy.lab.homelab import free_port
+from provd.cli.client import error_of_response
+from provd.cli.commands import find
 from provd.cli.main import main
+from provd.domain.checks import checks_view, ok
+from provd.system import clock
 
 CONFIG = """
 server: {{public_url: "{url}", listen: "127.0.0.1:{listen}", image_listen: "127.0.0.1:{images}"}}
@@ -73,3 +78,13 @@ def test_prints_router_settings(config: Path, capsys: pytest.CaptureFixture[str]
     assert doctor(config, "--router", "fritzbox") == 1
     supported = "openwrt, dnsmasq, pfsense, opnsense, mikrotik, unifi, isc, kea"
     assert supported in capsys.readouterr().err
+
+
+def test_prints_the_last_result_if_the_checks_have_just_run(capsys: pytest.CaptureFixture[str]) -> None:
+    too_soon = error_of_response(429, "application/problem+json", b'{"detail": "try again in 7 s"}')
+    last = {"at": clock.now().isoformat(), "healthy": True, "checks": checks_view([ok("ports", "All open.")])}
+    client = Mock(is_offline=False, request=Mock(side_effect=too_soon), get=Mock(return_value=last))
+    find("doctor").main([], obj=client, standalone_mode=False)
+    printed = capsys.readouterr()
+    assert "All open." in printed.out
+    assert "has just run these checks" in printed.err
