@@ -61,6 +61,8 @@ class Nic:
     mac: str
     driver: str = "igc"
     wired: bool = True
+    is_volatile: bool = False
+    """It is on USB, or the kernel has made up its MAC address."""
 
     @property
     def udev(self) -> dict[str, str]:

@@ -38,6 +38,7 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
         if _LINK_NAME.fullmatch(name):
             write_file(network / name / "address", f"{nic.mac}\n")
             write_file(network / name / "carrier", f"{int(nic.wired)}\n")
+            write_file(network / name / "addr_assign_type", f"{nic.is_volatile:d}\n")
             (network / name / "device").mkdir()
             udev = nic.udev | {"INTERFACE": name, "ID_NET_NAME": name}
             write_file(root / f"run/udev/{name}", "".join(f"{key}={text}\n" for key, text in udev.items()))

@@ -134,6 +134,7 @@ class LiveSystem:
             "dmi": known["dmi"],
             "network_interfaces": [
                 {"link": f"eth{number}", "mac": nic.mac, "carrier": nic.wired}
+                | ({"volatile": True} if nic.is_volatile else {})
                 for number, nic in enumerate(self.hardware.nics)
             ],
             "network_entries": self.network_entries,

@@ -65,3 +65,12 @@ async def test_only_an_operator_lets_the_node_die(tmp_path, mailbox):
             assert ("Let pve3 die" in page) == bool(wish)
             assert (await client.post(DIE, headers=headers)).status_code == status
             assert mailbox.wish() == wish
+
+
+@pytest.mark.parametrize(("page", "is_offered"), [("/hosts/4/add", False), ("/recovery", True)])
+async def test_the_page_of_a_step_offers_no_other_one(tmp_path, mailbox, page, is_offered):
+    mailbox.show(Step("Do it.", "Go there", page, button="Let pve3 die", wish="die"))
+    config = load_config(config_in(tmp_path), {"STATE_DIRECTORY": str(tmp_path / "state")})
+    async with open_parts(config, {}) as parts:
+        bar = await client_of(parts).get("/extension/bar", query_string={"page": page})
+        assert ("Let pve3 die" in await bar.get_data(as_text=True)) == is_offered

@@ -5,6 +5,8 @@ import pwd
 import socket
 import subprocess
 import sys
+import sysconfig
+import venv
 from pathlib import Path
 
 import httpx
@@ -115,6 +117,15 @@ def test_a_single_run_takes_a_port_that_no_outgoing_connection_gets(tmp_path):
     write_file(tmp_path / "bin/python", python, 0o755)
     messages = failed_demo(tmp_path, "--once", PROVD_VENV=str(tmp_path), PROVD_PORT="")
     assert int(messages.split()[-1]) in range(20_000, 32_000)
+
+
+def test_a_provd_that_is_installed_in_the_environment_is_tried(tmp_path):
+    venv.create(tmp_path / "venv")
+    [packages] = tmp_path.glob("venv/lib/*/site-packages")
+    write_file(packages / "dependencies.pth", sysconfig.get_path("purelib"))
+    write_file(packages / "provd/__init__.py", "")
+    write_file(packages / "provd/__main__.py", "import deploy.lab; raise SystemExit('the installed one')")
+    assert "the installed one" in failed_demo(tmp_path, PROVD_VENV=str(tmp_path / "venv"))
 
 
 def test_a_silent_command_shows_progress_and_keeps_its_exit_status():

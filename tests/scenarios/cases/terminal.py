@@ -127,7 +127,10 @@ class Terminal:
         peer = next(iter(self.site.machines.values()))
         machine = self._new_machine = self._new_machine or self.site.world.machine(30, release=peer.release)
         self._boots += 1
-        nics = tuple(Nic(**{"mac": f"0e:00:00:00:00:{self._boots:02x}"} | card) for card in cards)
+        nics = tuple(
+            Nic(**{"mac": f"0e:00:00:00:{slot:02x}:{self._boots:02x}"} | card)
+            for slot, card in enumerate(cards)
+        )
         machine.hardware = evolve(machine.hardware, nics=nics or machine.hardware.nics)
         machine.packages = peer.packages
         return machine
