@@ -182,7 +182,8 @@ class Rebuild(Scenario):
 
 
 FOR_SERVERS = frozenset({"postpone_clients", "start_network_servers", "start_servers", "check_restart"})
-FOR_NEW_SYSTEM = frozenset({"add_storage"})
+FOR_NEW_SYSTEM = frozenset({"add_storage", "take_repository", "compare_nodes"})
+"""Only a first installation has all of them. `first_installations` draws those."""
 FOR_FINAL_BACKUPS = frozenset({"bring_back_guests", "return_to_ha"})
 FOR_ONLY_NODE = frozenset({"save_cluster", "restart_only_node"})
 """`test_only_node_advice.py` breaks the rebuild of a single node."""

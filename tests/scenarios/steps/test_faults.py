@@ -15,6 +15,7 @@ from scenarios.steps.faults import CAUSE, install
 from scenarios.steps.promises import check_promises
 from scenarios.steps.scenarios import (
     FOR_MANUAL_INSTALL,
+    FOR_NEW_SYSTEM,
     FOR_OLD_SYSTEM,
     FOR_ONLY_NODE,
     SCENARIOS,
@@ -57,7 +58,7 @@ def test_each_step_has_a_scenario():
     needed = {
         name for kind, scenario in BROKEN.items() for name in scenario.steps.keys() - SCENARIOS[kind].lacks
     }
-    assert needed | FOR_OLD_SYSTEM | FOR_ONLY_NODE | FOR_MANUAL_INSTALL == {
+    assert needed | FOR_OLD_SYSTEM | FOR_ONLY_NODE | FOR_MANUAL_INSTALL | FOR_NEW_SYSTEM == {
         name for kind in KINDS.values() for name in kind.steps
     }
 
