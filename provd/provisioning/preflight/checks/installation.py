@@ -17,6 +17,7 @@ from provd.domain.text import wording
 from provd.domain.text.wording import listed
 from provd.host_os.restore import software
 from provd.provisioning.manual_install.sheet.offer import usb_stick_advice
+from provd.provisioning.preflight.checks.network import kept_address
 from provd.provisioning.preflight.checks.only_node import routers_shut_down
 from provd.provisioning.preflight.checks.reachability import switch_needs
 from provd.provisioning.preflight.facts import RebuildFacts, accept
@@ -216,11 +217,11 @@ def plan(facts: RebuildFacts) -> Check:
         now = facts.manual_install.system.address
         address = facts.plan.address.cidr if facts.plan.address is not None else now
         return ok("plan", f"The system at {now} becomes {facts.plan.fqdn} at {address}. No disk is erased.")
+    static = kept_address(facts) or facts.plan.address
     return ok(
         "plan",
         f"Installs {facts.plan.fqdn} on {' '.join(filter(None, [facts.plan.filesystem, facts.plan.raid]))}.",
-        f"disks {', '.join(facts.plan.disks)}; "
-        + (f"address {facts.plan.address.cidr}" if facts.plan.address is not None else "address from DHCP"),
+        f"disks {', '.join(facts.plan.disks)}; address {static.cidr if static else 'from DHCP'}",
     )
 
 

@@ -56,6 +56,8 @@ def corosync(*links, address=None, declared=False):
         ("network", read(with_network("eno1"), cards=(), unread="timeout"), UNKNOWN, "timeout"),
         ("network", evolve(with_network("eno1"), hardware=None), WARNING, "not seen"),
         ("address", read(), OK, "keeps 10.0.0.3"),
+        ("plan", read(), OK, "address 10.0.0.3/24"),
+        ("plan", BY_HAND, OK, "address from DHCP"),
         ("address", read(management_ports=frozenset({"vmbr0.5"})), BLOCKED, "vmbr0.5"),
         ("address", BY_HAND, WARNING, "10.0.0.3"),
         (
