@@ -22,13 +22,15 @@ from provd.recovery.replace.guest_prediction import GuestPrediction, has_its_dis
 MOST_NAMED = 20
 KEEP_DISK = "If the old system disk still works, keep it."
 
+_LOST = "Lost"
 _INTACT = (RecoveryOption.RECOVERED, RecoveryOption.MOVED, RecoveryOption.SHARED, RecoveryOption.KEPT_DISK)
 
 
-def guests(facts: ReplacementFacts) -> Check | None:
+def guests(facts: ReplacementFacts, *, has_list: bool = False) -> Check | None:
     """Report how the dead node's guests would come back, as a warning if any needs a copy or is lost.
 
-    Return None if the node is online, or if the cluster is neither readable nor saved.
+    Return None if the node is online, or if the cluster is neither readable nor saved. With `has_list`, the
+    reader has a list of the guests, so the warning does not name again those that are intact or lost.
     """
     if (facts.cluster is None and facts.last_node is None) or (
         facts.cluster_node and facts.cluster_node.online
@@ -55,15 +57,18 @@ def guests(facts: ReplacementFacts) -> Check | None:
             "guests", f"No guest is lost{condition}: {counted(intact, 'guest')} can run without a restore."
         )
     for found in facts.guests:
-        groups[_heading(plan, found)].append(found)
+        heading = _heading(plan, found)
+        if not (has_list and (found in intact or heading == _LOST)):
+            groups[heading].append(found)
     coming = [
         found
         for found in facts.guests
         if found in intact or found.backup or found.replica or plan.final_backup(found)
     ]
-    sentences = [f"provd has found the data of {len(coming)} of {counted(facts.guests, 'guest')}."]
+    count = f"provd has found the data of {len(coming)} of {counted(facts.guests, 'guest')}."
+    sentences = [] if has_list else [count]
     if facts.last_node is not None:
-        sentences.append(f"It can only look for backups when {facts.name} is back.")
+        sentences.append(f"provd can only look for backups when {facts.name} is back.")
     for title, some in groups.items():
         names = listed([found.guest.label for found in some], MOST_NAMED)
         sentences.append(f"{title}{_age(some, facts.newcomer.at)}: {names}.")
@@ -154,7 +159,7 @@ def _heading(plan: GuestPrediction, found: GuestRecovery) -> str:
         return "Restored if provd finds a backup later"
     if plan.can_restore(found):
         return "Waiting for a server that is not chosen" if is_chosen else "Not chosen, and not known yet"
-    return "Lost" if found.recovery_option is RecoveryOption.LOST else "provd cannot bring back"
+    return _LOST if found.recovery_option is RecoveryOption.LOST else "provd cannot bring back"
 
 
 def _age(some: Sequence[GuestRecovery], at: datetime) -> str:

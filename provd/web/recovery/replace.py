@@ -35,6 +35,7 @@ from provd.provisioning.preflight.view import (
     root_password_view,
     untested_parts,
 )
+from provd.recovery.replace import guest_checks
 from provd.recovery.replace.facts import ReplacementFacts, ReplaceRequest
 from provd.recovery.replace.start import options_of
 from provd.status.hosts import needs_password
@@ -318,6 +319,7 @@ def blueprint(parts: Parts) -> Blueprint:
             asked=body if facts.move is None else facts.request,
             sent=body,
             confirmed=confirmed,
+            guests_check=guest_checks.guests(facts, has_list=True),
             needs_stick=any(map(blocks_pxe_boot, report.checks)),
             machines=parts.store.read(lambda db: _candidates(db, facts.host)),
             server_types=list(parts.server_types.current),

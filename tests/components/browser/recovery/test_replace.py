@@ -121,6 +121,8 @@ def test_a_guest_follows_the_recommendation_until_the_owner_decides_about_it(tmp
         open_page(page, f"/hosts/{host['id']}")
         page.get_by_role("button", name="Replace…").click()
         page.locator("#replace-guest-101").uncheck()
+        expect(page.locator("#replace-guests .note:has-text('103')")).to_have_count(1)
+        expect(page.locator("[data-leaves='103']")).to_contain_text("VM 103 (guest103): Lost.")
         expect(page.locator("#replace-verdict")).not_to_have_text("Checking…")
 
         keep_backups_of()

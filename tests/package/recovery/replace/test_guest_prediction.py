@@ -80,6 +80,10 @@ def test_the_summary_tells_good_news_from_bad():
         "but with a backup that is 2 h old: CT 102. "
         "Lost: CT 103."
     )
+    assert guest_checks.guests(facts(guests, 101), has_list=True).message == (
+        "Restored from a backup that is 2 h old: CT 101. "
+        "Not chosen, but with a backup that is 2 h old: CT 102."
+    )
 
 
 @pytest.mark.parametrize(("may_be_dead", "advice"), [(True, guest_checks.KEEP_DISK), (False, "")])
