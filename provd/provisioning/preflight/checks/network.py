@@ -47,8 +47,9 @@ def nic(facts: RebuildFacts) -> Check | None:
     cards = _known_nics(facts)
     card = _management_nic(facts)
     if cards is None:
-        message = f"The management interface is {wanted}. Only the installer can confirm that."
-        advice = _nic_advice(facts) if facts.plan.management_nic else ""
+        message = f"The management interface is {wanted}. provd verifies that before the installation."
+        # For a new machine it is only a note: a wrong name stops no guest, and the refusal explains it.
+        advice = _nic_advice(facts) if facts.plan.management_nic and facts.cluster_node is not None else ""
         return warning("nic", message, _reported(facts), advice)
     if card is None:
         return blocked(

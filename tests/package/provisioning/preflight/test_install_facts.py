@@ -79,3 +79,9 @@ def test_each_check(name, facts, result, words):
     check = found(facts, name)
     assert check.result is result, check
     assert words in f"{check.message} {check.evidence} {check.advice}"
+
+
+def test_a_management_nic_that_was_never_seen_is_only_a_note_for_a_new_machine():
+    unseen = {"hardware": None, "plan": evolve(GOOD.plan, management_nic="enp2s0")}
+    assert found(evolve(GOOD, host=evolve(GOOD.host, hostname="new"), **unseen), "nic").is_note
+    assert "Check management_nic" in found(evolve(BY_HAND, **unseen), "nic").advice
