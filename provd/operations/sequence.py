@@ -27,6 +27,7 @@ from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
 
+NOT_ALL_STEPS = "these steps did not succeed"
 NOTHING_UNDONE = "provd is outdated or locked out, so it undoes nothing on the host or in the cluster."
 
 
@@ -90,7 +91,7 @@ class Sequencer:
         warnings = [row.detail for row in self.rows(operation) if row.name in warning_steps and row.detail]
         if not failed:
             return Reason(" ".join(warnings)) if warnings else None
-        cause = f"these steps did not succeed: {', '.join(row.title for row in failed)}"
+        cause = f"{NOT_ALL_STEPS}: {', '.join(row.title for row in failed)}"
         if kind.strict:
             raise Incomplete(failed[0].detail if len(failed) == 1 and failed[0].detail else cause)
         return Reason(cause, evidence=[*(row.detail for row in failed if row.detail), *warnings])

@@ -3,6 +3,7 @@
 A report also reads a database that is not migrated yet, whose rows lack the column `alert_id`.
 """
 
+import json
 from collections.abc import Collection, Iterable, Mapping
 from datetime import datetime, timedelta
 
@@ -11,6 +12,7 @@ from attrs import frozen
 from provd.domain.activity import Activity, Event, Level, NewActivity
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
+from provd.domain.operations import BUILDS
 from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.rows import from_row
 
@@ -144,11 +146,13 @@ def state_change_rows(db: Db, operation_id: OperationId) -> list[Activity]:
 
 
 def state_before_failure(db: Db, host_id: HostId) -> State | None:
-    """Return the state in which the host last failed, or None if the log does not have that."""
+    """Return the state in which the host's last installation failed, or None if the log has no such row."""
     row = db.execute(
-        """SELECT before FROM activity WHERE host_id = ? AND after = ? AND before IS NOT after
-            ORDER BY id DESC LIMIT 1""",
-        (host_id, State.FAILED),
+        """SELECT before FROM activity INDEXED BY activity_state_changes
+            WHERE before IS NOT after AND after = ? AND operation_id =
+                  (SELECT id FROM operations WHERE host_id = ? AND kind IN (SELECT value FROM json_each(?))
+                    ORDER BY id DESC LIMIT 1)""",
+        (State.FAILED, host_id, json.dumps(sorted(BUILDS))),
     ).fetchone()
     return State(row["before"]) if row is not None and row["before"] else None
 

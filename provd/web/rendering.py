@@ -166,7 +166,7 @@ def hidden_below(role: str) -> str:
 
 def section_of(path: str) -> str:
     """Return the path of the navigation entry that the page at `path` belongs to."""
-    if path.startswith(("/hosts/", "/ops/")):
+    if path.startswith(("/hosts/", "/ops")):
         return "/add" if path.endswith(("/add", "/join")) else "/"
     return f"/{path.split('/')[1]}"
 

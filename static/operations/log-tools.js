@@ -180,7 +180,7 @@ async function put(text) {
     if (document.execCommand("copy")) {
       field.hidden = true;
       field.value = "";
-      byId("copy").focus();
+      byId("log-menu").querySelector("summary").focus();
       return true;
     }
     say("The browser blocks copying. Press Ctrl+C.");

@@ -167,7 +167,7 @@ ROUTES = (
     RouteClass(r"/events|/metrics", Plane.OPERATOR, 0),
     RouteClass(r"/access|/settings", Plane.OPERATOR, 0, read=Role.ADMIN, page=True),
     RouteClass(
-        r"/|/add|/updates|/hosts/.+|/ops/.+|/images|/doctor|/cluster|/security|/recovery|/recovery/sheet",
+        r"/|/add|/updates|/hosts/.+|/ops(/.+)?|/images|/doctor|/cluster|/security|/recovery|/recovery/sheet",
         Plane.OPERATOR,
         64 * KIB,
         Body.FORM,

@@ -1,4 +1,6 @@
-"""The page of one operation."""
+"""The list of all operations, and the page of one."""
+
+import re
 
 from quart import Blueprint, Response, request
 
@@ -21,7 +23,7 @@ from provd.web.json_views import activity_view, operation_view
 from provd.web.operations.operation_status import progress
 from provd.web.provisioning.rehearsal import rehearsal_view
 from provd.web.provisioning.wipe import certificate_of
-from provd.web.rendering import Pages
+from provd.web.rendering import RECENT, Pages
 
 DRAWN = 200
 """The number of log lines on the page. Its script loads earlier ones."""
@@ -31,10 +33,26 @@ BLOCK = 100
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
-    """Return the routes of the page of an operation and of its certificate of erased disks."""
+    """Return the routes of the list of operations, the page of one, and its certificate of erased disks."""
     routes = Blueprint("operation", __name__)
     routes.register_error_handler(NotFound, pages.missing)
     read = parts.store.read
+
+    @routes.get("/ops")
+    async def list_operations() -> Response:
+        page = pages.open("operations/list.html")
+        text = request.args.get("before", "")
+        before = OperationId(int(text)) if re.fullmatch("[0-9]{1,18}", text) else None
+        found = read(
+            lambda db: (
+                operations.before(db, RECENT + 1, before) if before else operations.latest(db, RECENT + 1)
+            )
+        )
+        return page.draw(
+            operations=[operation_view(operation) for operation in found[:RECENT]],
+            is_paged=bool(before),
+            older=found[RECENT - 1].id if len(found) > RECENT else None,
+        )
 
     @routes.get("/ops/<id:operation_id>")
     async def show_operation(operation_id: int) -> Response:
@@ -58,6 +76,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             system=running_system(parts, host) if host is not None else None,
             note=read(lambda db: note_of(db, host)) if host is not None else "",
             late=delay_of(parts, host, operation) if host is not None and operation.active else ON_TIME,
+            names=[operation.hostname, *parts.monitoring.node_watch.reports()],
             lines=[activity_view(line) for line in lines],
             count=count,
             first=first,

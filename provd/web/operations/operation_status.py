@@ -19,14 +19,15 @@ from provd.host_os.restore import compare
 from provd.parts import Parts
 from provd.provisioning.rebuild.steps.join import cannot_be_added_again
 from provd.status.hosts import lacks_password
-from provd.store import activity, hosts, operations
+from provd.store import activity, hosts
 from provd.store.baremetal import selftests, wipes
 from provd.store.database import Db, now
 from provd.store.guests import guest_orders, guest_progress
 from provd.store.host_os import config_backup, profile_steps
 from provd.store.monitoring import node_readings
+from provd.web.operations.aftermath import Aftermath, aftermath_of, stop_report
 from provd.web.operations.operation_steps import StepView, phases
-from provd.web.operations.result import OperationResult, result_of
+from provd.web.operations.result import RESULT_EVENTS, OperationResult, result_of
 from provd.web.operations.unfinished_steps import unfinished_steps_view
 from provd.web.provisioning.installer_log import installer_log_view
 from provd.web.provisioning.selftest import selftest_view
@@ -51,21 +52,31 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
     profile = read(lambda db: profile_steps.of(db, operation.id))
     wipe = read(lambda db: wipes.find(db, operation.id))
     old = read(lambda db: config_backup.taken_by(db, operation.id))
-    latest = read(lambda db: operations.latest(db, 1, host_id=host.id)) if host is not None else []
-    newer = latest[0].id if latest and latest[0].id != operation.id else None
+    since = read(lambda db: aftermath_of(db, operation))
     installer = installer_log_view(parts.store, operation)
     is_done = operation.outcome is Outcome.DONE
     rows = parts.sequencer.rows(operation)
     guests = read(lambda db: _guest_views(db, operation))
-    result = _result(parts, operation, rows, is_latest=newer is None)
-    is_open = newer is None and not operation.active and not (result and result.is_final)
+    result = _result(parts, operation, rows, since)
+    is_open = not since.later and not operation.active and not (result and result.is_final)
+    leftovers = unfinished_steps_view(parts, host) if host is not None and since.is_latest else None
+    unfinished = [step["message"] for step in leftovers["leftovers"]] if leftovers else []
+    failure = explain(
+        operation,
+        _ended_in(lines),
+        _evidence(parts, operation),
+        wipe,
+        installer_failed=bool(installer["error"]),
+        erased=_erased(parts, operation),
+    )
+    is_rebuilt = any(later.kind in BUILDS for later in since.later)
     return {
         "result": result,
-        "has_new_host_keys": operation.kind in BUILDS and operation.outcome is Outcome.DONE,
+        "has_new_host_keys": operation.kind in BUILDS and is_done and host is not None and not is_rebuilt,
         "installer": installer,
-        "leftovers": unfinished_steps_view(parts, host) if host is not None and newer is None else None,
+        "leftovers": leftovers,
         "guest_tasks": guest_tasks_view(parts, host) if host and is_open else None,
-        "going_home": return_card(parts, host) if host and not newer and is_done else {},
+        "going_home": return_card(parts, host) if host and since.is_latest and is_done else {},
         "guest_progress": guests,
         "steps": phases(operation, rows),
         "selftest": read(lambda db: selftest_view(db, selftests.get(db, operation.id)))
@@ -78,17 +89,12 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
         "old_settings": old if old is not None and old.has_archive else None,
         "missing": compare.from_json(old.missing) if old is not None and old.missing else {},
         "undo": _cancel_effects(parts, operation, host) if operation.active and host is not None else [],
-        "failure": explain(
-            operation,
-            _ended_in(lines),
-            _evidence(parts, operation),
-            wipe,
-            installer_failed=bool(installer["error"]),
-            erased=_erased(parts, operation),
-        ),
+        "failure": failure,
+        "report": stop_report(operation, failure, since, unfinished) if failure else None,
         "retry": _retry_action(operation, host) if is_open else None,
         "again": _retry_traits(parts, operation),
-        "newer": newer,
+        "newer": since.later[-1].id if since.later else None,
+        "since": since,
         "needs_password": operation.active and host is not None and lacks_password(parts, host, operation),
     }
 
@@ -165,7 +171,7 @@ def _known_guests(db: Db, guests: Sequence[GuestProgress]) -> dict[int, LastGues
 
 
 def _result(
-    parts: Parts, operation: Operation, rows: Sequence[StepRow], *, is_latest: bool
+    parts: Parts, operation: Operation, rows: Sequence[StepRow], since: Aftermath
 ) -> OperationResult | None:
     """Return the headline and problems of a finished operation, or None if it has no result to show.
 
@@ -174,11 +180,14 @@ def _result(
     """
     read = parts.store.read
     host_id = operation.host_id
-    result = result_of(operation, rows)
+    lines = read(lambda db: activity.milestones(db, operation.id, RESULT_EVENTS))
+    result = result_of(operation, rows, lines, since)
     if operation.kind is Kind.RESCUE and operation.outcome in (Outcome.DONE, Outcome.FAILED):
         guests = read(lambda db: guest_progress.of(db, operation.id))
-        result = partly_rescued(guests, read(lambda db: _known_guests(db, guests))) or result
-    if result and is_latest and host_id is not None and _is_rescue_of_offline_node(parts, operation):
+        if partial := partly_rescued(guests, read(lambda db: _known_guests(db, guests))):
+            history = OperationResult(partial.title, (), earlier=partial.problems)
+            result = history if since.is_superseded else partial
+    if result and since.is_latest and host_id is not None and _is_rescue_of_offline_node(parts, operation):
         return with_lost_guests(result, operation.hostname, read(lambda db: guest_orders.of(db, host_id)))
     return result
 

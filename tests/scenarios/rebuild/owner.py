@@ -39,7 +39,7 @@ ACTIONS = {
 LIKELY = ("cancel", "repair", "mark_ready", "dismiss", "type_commands", "recover")
 
 NOT_DRAWN = {
-    "only reads": r"\[(More|Wrap|Time since start|Full screen|Copy|Text|NDJSON|Load all|Fault report.*)\]"
+    "only reads": r"\[(More|Wrap|Time since start|Full screen|Copy|Load all|Fault report.*)\]"
     r"|\[(Download .*|Open .*|Check again|Check now|Show .*)\].*|journalctl .*|.* --dry-run"
     r"|provd (doctor|(recovery )?status|recovery check.*|operation (show|log) .*)"
     r"|pvecm status|provd host (show|unfinished|guests|files) pve3",

@@ -112,10 +112,12 @@ def test_shows_and_downloads_all_lines(lab: Homelab, page: Page) -> None:
     page.get_by_role("link", name="Errors", exact=True).click()
     expect(page).to_have_url(re.compile("level=error"))
     expect(lines(page).filter(visible=True)).to_have_count(MANY // 100)
+    page.locator("#log-menu summary").click()
     with page.expect_download() as download:
         page.get_by_role("link", name="NDJSON").click()
     rows = download.value.path().read_text().splitlines()
     assert [json.loads(row)["id"] for row in rows] == found
+    page.locator("#log-menu summary").click()
     with page.expect_download() as download:
-        page.get_by_role("link", name="Text", exact=True).click()
+        page.get_by_role("link", name="Download as text").click()
     assert len(download.value.path().read_text().splitlines()) == len(found)

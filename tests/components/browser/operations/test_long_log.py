@@ -163,6 +163,7 @@ def test_copies_the_whole_log(lab: Homelab, page: Page) -> None:
     open_page(page, f"/ops/{operation['id']}")
     page.evaluate("Object.defineProperty(navigator, 'clipboard', { value: undefined })")
     page.evaluate("addEventListener('copy', () => (window.copied = getSelection().toString()))")
+    page.locator("#log-menu summary").click()
     page.get_by_role("button", name="Copy").click()
     expect(page.locator("#told")).to_have_text(f"Copied {len(told)} lines.")
     assert len(page.evaluate("window.copied").splitlines()) == len(told)

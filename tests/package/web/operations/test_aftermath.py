@@ -1,0 +1,86 @@
+"""The page of a failed or cancelled operation says each thing once, and no state that has passed."""
+
+import pytest
+
+from package.web.page_lab import Page, active, end, get, host_in, html
+from provd.domain.errors import Reason
+from provd.domain.lifecycle import Fact, State
+from provd.domain.operations import BY_PROVD, Kind, Outcome
+from provd.operation_registry import REGISTRY
+from provd.operations.unfinished import dismiss
+from provd.store import operations, unfinished_steps
+
+LEFT = "The node is in maintenance."
+STARTING = "An installer that is starting"
+ADVICE = "Make the switch port an edge port."
+
+
+async def stopped(parts, outcome=Outcome.FAILED, cause="no answer", name="pve1"):
+    """Return a host whose rebuild has stopped in the installer, with its guest on another node."""
+    host = await host_in(parts, State.PXE_BOOTED, name)
+    [operation] = active(parts)
+
+    def stop(change):
+        unfinished_steps.put(change.db, host.id, "end_maintenance", LEFT)
+        unfinished_steps.put_guest(change.db, host.id, 111, "pve2", may_restart=False)
+        messages = [step.message for step in unfinished_steps.of(change.db, host.id)]
+        end(change, operation, outcome, Reason(cause, messages, [ADVICE]))
+
+    await parts.app_state.change(stop)
+    return host
+
+
+def repaired_by(actor):
+    def repair(change, host):
+        operation = operations.open_(change.db, host, Kind.REPAIR, actor, change.at)
+        unfinished_steps.resolve(change.db, host.id, "end_maintenance")
+        end(change, operation, Outcome.DONE)
+
+    return repair
+
+
+def dismissed(change, host):
+    dismiss(REGISTRY, change, host.id, "end_maintenance", "me")
+
+
+def marked_ready(change, host):
+    unfinished_steps.resolve(change.db, host.id, "end_maintenance")
+    change.fact(host.id, Fact.MARKED_READY, "marked as ready")
+
+
+@pytest.mark.parametrize(
+    ("event", "current"),
+    [
+        (lambda *_: None, {LEFT, STARTING, "What to do"}),
+        (dismissed, {STARTING, "What to do"}),
+        (repaired_by(BY_PROVD), {"What to do"}),
+        (repaired_by("me"), set()),
+        (marked_ready, set()),
+    ],
+)
+async def test_shows_only_what_still_holds(parts, event, current):
+    host = await stopped(parts)
+    await parts.app_state.change(lambda change: event(change, host))
+    text = Page(await html(parts, "/ops/1")).text
+    assert {part for part in (LEFT, STARTING, "What to do") if part in text} == current
+    assert all(part in text for part in ("No answer", "No disk was touched.", ADVICE))
+    stored = await (await get(parts, "/api/operations/1")).get_json()
+    assert LEFT in stored["evidence"]
+
+
+async def test_guests_that_another_operation_has_returned_are_not_away(parts):
+    host = await stopped(parts)
+    await parts.store.write(lambda db: unfinished_steps.forget_guest(db, host.id, 111))
+    assert unfinished_steps.GUESTS_AWAY not in Page(await html(parts, "/ops/1")).text
+
+
+async def test_a_cancellation_and_its_guests_are_named_once(parts):
+    await stopped(parts, Outcome.CANCELLED, "cancelled by anna")
+    text = Page(await html(parts, "/ops/1")).text
+    assert "Cancelled" not in text
+    assert text.count("cancelled by anna") == text.count("111 on pve2") == 1
+
+
+async def test_a_host_name_keeps_its_case(parts):
+    await stopped(parts, cause="attic did not answer", name="attic")
+    assert "attic did not answer" in Page(await html(parts, "/ops/1")).text
