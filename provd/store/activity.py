@@ -12,7 +12,7 @@ from attrs import frozen
 from provd.domain.activity import Activity, Event, Level, NewActivity
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
-from provd.domain.operations import BUILDS
+from provd.domain.operations import BUILDS, Operation
 from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.rows import from_row
 
@@ -157,11 +157,16 @@ def state_before_failure(db: Db, host_id: HostId) -> State | None:
     return State(row["before"]) if row is not None and row["before"] else None
 
 
-def has_since(db: Db, host_id: HostId, at: datetime, events: Collection[Event]) -> bool:
-    """Whether the host has a row with one of `events` that is later than `at`."""
-    marks = ", ".join("?" * len(events))
-    query = f"SELECT 1 FROM activity WHERE host_id = ? AND at > ? AND event IN ({marks}) LIMIT 1"
-    return db.execute(query, (host_id, timestamp(at), *events)).fetchone() is not None
+def has_since(db: Db, operation: Operation, events: Collection[Event]) -> bool:
+    """Whether the operation's host has got a row with one of `events` since the operation ended."""
+    if operation.finished_at is None:
+        return False
+    row = db.execute(
+        """SELECT 1 FROM activity WHERE host_id = ?1 AND event IN (SELECT value FROM json_each(?2))
+              AND (at > ?3 OR at = ?3 AND operation_id IS NOT ?4) LIMIT 1""",
+        (operation.host_id, json.dumps(list(events)), timestamp(operation.finished_at), operation.id),
+    ).fetchone()
+    return row is not None
 
 
 def warnings_and_errors(db: Db, operation_id: OperationId, limit: int) -> list[Activity]:

@@ -62,8 +62,7 @@ class StopReport:
 def aftermath_of(db: Db, operation: Operation) -> Aftermath:
     """Return what has happened to the operation's host since it ended."""
     host_id = operation.host_id
-    ended_at = operation.finished_at
-    if ended_at is None:
+    if operation.active:
         return Aftermath()
     if host_id is None:
         removes_host = operation.kind is Kind.SELFTEST or (
@@ -71,14 +70,14 @@ def aftermath_of(db: Db, operation: Operation) -> Aftermath:
         )
         return Aftermath(is_superseded=not removes_host, has_changed=not removes_host)
     later = operations.later_on_host(db, operation)
-    is_marked_ready = activity.has_since(db, host_id, ended_at, [Event.HOST_MARKED_READY])
+    is_marked_ready = activity.has_since(db, operation, [Event.HOST_MARKED_READY])
     not_done = frozenset(row.name for row in steps.not_done(db, operation.id))
     return Aftermath(
         later=later,
         is_superseded=is_marked_ready or not Aftermath(later=later).is_latest,
-        has_changed=bool(later) or is_marked_ready or activity.has_since(db, host_id, ended_at, _CHANGES),
+        has_changed=bool(later) or is_marked_ready or activity.has_since(db, operation, _CHANGES),
         resolved=not_done - unfinished_steps.steps(db, host_id),
-        is_in_inventory=activity.has_since(db, host_id, ended_at, [Event.INVENTORY_TOLD]),
+        is_in_inventory=activity.has_since(db, operation, [Event.INVENTORY_TOLD]),
     )
 
 

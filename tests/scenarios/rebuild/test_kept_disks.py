@@ -168,4 +168,4 @@ async def test_a_failure_before_the_installation_names_the_disk_that_is_erased_a
     await answer(world, operation, "--erase-too", THIRD, "--yes")
     assert (await world.until_over(operation))["outcome"] == "failed"
     page = (await world.client.get(f"/ops/{operation['id']}")).text
-    assert THIRD in page.partition("<li>The live system has erased")[2].partition("</li>")[0]
+    assert THIRD in page.partition(">The live system has erased")[2].partition("</")[0]

@@ -118,6 +118,7 @@ def test_a_link_to_several_lines(lab: Homelab, page: Page) -> None:
     expect(marked).to_have_count(4)
     page.reload()
     expect(marked).to_have_count(4)
+    step(page, "pxe_ready").locator("summary").click()
     step(page, "pxe_ready").locator("a").click()
     assert page.evaluate("location.hash") == f"#L{told[0]}"
     expect(page.locator(f"#L{told[0]}")).to_be_in_viewport()
