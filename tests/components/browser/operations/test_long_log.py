@@ -120,8 +120,9 @@ def test_a_link_to_several_lines(lab: Homelab, page: Page) -> None:
     expect(marked).to_have_count(4)
     step(page, "pxe_ready").locator("summary").click()
     step(page, "pxe_ready").locator("a").click()
-    assert page.evaluate("location.hash") == f"#L{told[0]}"
-    expect(page.locator(f"#L{told[0]}")).to_be_in_viewport()
+    first = lab.call("GET", f"/api/operations/{operation['id']}/progress")["steps"][0]["line"]
+    assert page.evaluate("location.hash") == f"#L{first}"
+    expect(page.locator(f"#L{first}")).to_be_in_viewport()
 
 
 def test_screen_readers_announce_warnings_only(lab: Homelab, page: Page) -> None:
