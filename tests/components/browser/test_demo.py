@@ -56,7 +56,9 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
 
         demo.offer(page, "Add it").click()
         page.wait_for_url("**/add")
+        expect(demo.offer(page, "Let pve3 die")).to_be_hidden()
         screenshots.observe(page, "demo")
+        page.goto("/")
         tabs = [open_tab(page, path) for path in ("/", "/recovery", demo.host_page(page))]
         demo.let_die(page)
         compare(page, *tabs)
@@ -97,8 +99,10 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
         for tab in tabs:  # Each of them would refresh at every step of the rebuild.
             tab.close()
         provd = [sys.executable, "-m", "provd", "--config", tmp_path / "provisioning.yaml"]
-        subprocess.run([*provd, "host", "rebuild", "pve3", "--yes", "--wait"], check=True, timeout=TIMEOUT)
-        assert running(cluster) == at_home
+        for options in (["--rehearse"], []):
+            rebuild = [*provd, "host", "rebuild", "pve3", *options, "--yes", "--wait"]
+            subprocess.run(rebuild, check=True, timeout=TIMEOUT)
+            assert running(cluster) == at_home
         assert not cluster.read().left_running
         compare(page)
 

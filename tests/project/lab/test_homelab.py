@@ -6,6 +6,7 @@ import sys
 from itertools import count
 from math import inf
 from pathlib import Path
+from unittest.mock import AsyncMock, Mock
 
 import httpx
 import pytest
@@ -164,6 +165,25 @@ async def test_a_machine_that_is_on_is_not_powered_on(tmp_path: Path) -> None:
         await checked.wait()
         nursery.cancel_scope.cancel()
     assert machine.boots == 1
+
+
+@pytest.mark.parametrize("armed_until", [None, "2026-01-01T00:00:00Z"])
+async def test_the_operator_of_a_rehearsal_waits_for_the_offer(armed_until: str | None) -> None:
+    host = {"mac": NODE, "state": "ready", "operation_id": 1, "armed_until": armed_until}
+    reply = {"hosts": [host], "kind": "rehearsal", "steps": [{"step": "live", "place": "here"}]}
+    machine = Mock(mac=NODE, phase=Phase.OFF, wait_phase=AsyncMock())
+    transport = httpx.MockTransport(lambda _: httpx.Response(200, json=reply))
+    async with httpx.AsyncClient(base_url="http://provd", transport=transport) as client:
+        await operator.Operator(
+            specs=(Mock(plug=False),),
+            machines=(machine,),
+            client=client,
+            iso=None,
+            nursery=Mock(),
+            say=print,
+            poll_seconds=0,
+        ).look()
+    assert machine.power_off.called == bool(armed_until)
 
 
 @needs("sshd")
