@@ -2,14 +2,12 @@
 
 from collections.abc import Iterator
 
-from provd.baremetal.boot_steps import NEW_SYSTEM_STEPS
 from provd.cluster.ceph.steps import END_NOOUT, START_CEPH
 from provd.cluster.drain.steps import END_MAINTENANCE
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
 from provd.domain.health import Contact, Reading
 from provd.domain.hosts import Host
-from provd.domain.operations import Stage
-from provd.store import steps, unfinished_steps
+from provd.store import unfinished_steps
 from provd.store.cluster import departures, nodes, way_back
 from provd.store.database import Db
 from provd.store.guests import final_backup
@@ -52,9 +50,7 @@ def _has_left(db: Db, host: Host) -> bool:
     if node_readings.everyone(db).get(host.hostname, Reading()).contact is Contact.UNLISTED:
         return True
     is_held = unfinished_steps.RELEASE_GUESTS in unfinished_steps.steps(db, host.id)
-    has_joined = "join" in steps.done_since(db, host.id, *NEW_SYSTEM_STEPS)
-    is_gone = host.hostname in departures.gone(db) and departures.last_stage(db, host.id) is Stage.LEFT
-    return is_gone and not (is_held or has_joined)
+    return host.hostname in departures.gone(db) and departures.has_left(db, host.id) and not is_held
 
 
 def for_suspended_jobs(db: Db, host: Host) -> Iterator[str]:

@@ -57,7 +57,8 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
             f"provd has not seen the hold on the guests of {host.hostname} gone.",
             advice=[messages[step], "If provd no longer manages it, remove the host."],
         )
-    if step == unfinished_steps.RETURN_OLD_SYSTEM and record is not None and record.is_disabled:
+    is_disabled = record is not None and (record.is_disabled or record.is_half_enabled)
+    if step == unfinished_steps.RETURN_OLD_SYSTEM and is_disabled:
         raise Conflict(
             f"The old system of {host.hostname} is still disabled.",
             advice=[f"Start it, and run `provd host repair {host.hostname}`. Or replace or remove the host."],

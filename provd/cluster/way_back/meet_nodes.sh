@@ -16,8 +16,8 @@ has_met() {
 
 # The owner's command can have replaced the link with the only copy of the key.
 take_key_back() {
-    [ "$(readlink "$key")" != "$volatile_key" ] || rm -f "$key" || return
     rm -f "$volatile_key"
+    [ "$(readlink "$key")" != "$volatile_key" ] || rm -f "$key"
 }
 
 wait_for_nodes() {
@@ -69,9 +69,13 @@ cp -fp "$key.disarmed-by-provd" "$volatile_key" && ln -s "$volatile_key" "$key" 
     systemctl start corosync >/dev/null 2>&1
 status=$?
 take_key_back
-# A full disk must not leave half a key.
-[ "$status" -eq 0 ] && wait_for_nodes && cp -fp "$key.disarmed-by-provd" "$key.new-of-provd" &&
-    mv -f "$key.new-of-provd" "$key" && exit
+failure=3
+if [ "$status" -eq 0 ] && wait_for_nodes; then
+    # A full disk must not leave half a key.
+    cp -fp "$key.disarmed-by-provd" "$key.new-of-provd" && mv -f "$key.new-of-provd" "$key" && exit
+    rm -f "$key.new-of-provd"
+    failure=1
+fi
 exit_if_enabled
 systemctl stop corosync >/dev/null 2>&1 || { trap - EXIT && exit 1; }
-exit 3
+exit "$failure"

@@ -49,6 +49,8 @@ class WayBack:
     host_digest: str = ""
     is_disabled: bool = False
     """Whether provd has seen the old system disabled, and never otherwise since."""
+    is_half_enabled: bool = False
+    """Whether its corosync runs again, but its HA services may still be disabled."""
     rebooted_at: datetime | None = None
     watched_at: datetime | None = None
     """Until when provd knows that no guest has run since its final backup."""
@@ -71,6 +73,8 @@ class WayBack:
             if self.is_only_node
             else f"The cluster still lists {node}, but provd has not brought its old system back yet."
         )
+        if self.is_half_enabled:
+            place = f"{node} is online, but provd has not finished enabling it, so its HA may be off."
         if self.ignored:
             place += f" HA ignores {', '.join(self.ignored)}."
         if reason := self.obstacle or self.delay:

@@ -37,7 +37,9 @@ sync "${key%/*}"
 
 # systemd stops corosync-qdevice with corosync, but does not start it again.
 _ARM = """\
-[ -e "$key" ] || cp -p "$key.disarmed-by-provd" "$key" || exit 1
+if [ ! -e "$key" ]; then
+    cp -fp "$key.disarmed-by-provd" "$key.new-of-provd" && mv -f "$key.new-of-provd" "$key" || exit 1
+fi
 systemctl start corosync || exit
 if [ -e "$key.disarmed-by-provd" ]; then
     units="$(cat "$key.units-of-provd" 2>/dev/null || echo pve-ha-crm pve-ha-lrm)"

@@ -113,12 +113,15 @@ class OldSystems:
                 await _tell_owner(context, delay="a system with another SSH host key answers")
             return
         is_in_use = system is not None and is_online and not system.is_disabled
+        is_half_enabled = system is not None and is_in_use and system.needs_enabling
+        if system is not None and is_half_enabled != record.is_half_enabled:
+            await update(context, is_half_enabled=is_half_enabled)
         if system is not None and is_in_use and not system.is_same(record):
             await _forget(context)
         elif obstacle := record.obstacle or context.store.read(
             partial(_later_operation, context.host_id, record)
         ):
-            if system is not None and is_in_use and not system.needs_enabling and not record.is_back:
+            if is_in_use and not is_half_enabled and not record.is_back:
                 # The owner has enabled it. The rest waits for a repair.
                 await context.app_state.change(partial(_accept_return, context, record))
             await _tell_owner(context, obstacle=obstacle)

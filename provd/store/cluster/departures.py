@@ -94,14 +94,16 @@ def gone(db: Db) -> frozenset[str]:
     return frozenset(row[0] for row in rows)
 
 
-def last_stage(db: Db, host_id: HostId) -> Stage | None:
-    """Return how far the host's newest departure from its cluster has got, or None if it has had none."""
+def has_left(db: Db, host_id: HostId) -> bool:
+    """Whether an operation has taken the host out of its cluster, and none has joined it since."""
     row = db.execute(
-        """SELECT stage FROM departures JOIN operations ON id = operation_id
-            WHERE host_id = ? ORDER BY id DESC LIMIT 1""",
-        (host_id,),
+        """WITH own AS (SELECT id FROM operations WHERE host_id = ?)
+           SELECT 1 FROM departures WHERE stage = ? AND operation_id IN own AND operation_id >
+                  (SELECT coalesce(max(operation_id), 0) FROM steps
+                    WHERE name = 'join' AND outcome = 'done' AND operation_id IN own)""",
+        (host_id, Stage.LEFT),
     ).fetchone()
-    return Stage(row["stage"]) if row is not None else None
+    return row is not None
 
 
 def changing(db: Db, *, except_for: OperationId | None = None) -> frozenset[str]:

@@ -119,3 +119,21 @@ async def test_guests_that_an_interrupted_run_has_paused_go_on_once_the_node_has
     node.program("systemctl", '[ "$1" != is-active ] || echo activating')
     assert (await node.run(shell(SCRIPT, "2"))).exit_status == 0
     assert node.calls()[-1] == f"systemctl {GO_ON}"
+
+
+def break_program(node, name, when, before=""):
+    node.program(name, f'case "$*" in {when}) {before} exit 1;; esac; exec {shutil.which(name)} "$@"')
+
+
+async def test_a_link_that_cannot_be_removed_is_not_taken_for_the_key_of_the_owner(tmp_path):
+    break_program(FakeRoot(tmp_path), "rm", "*/etc/*")
+    assert await meet(tmp_path, nodes=1) == (3, [PAUSE, "start corosync", "stop corosync", GO_ON], False)
+
+
+async def test_a_full_disk_leaves_no_part_of_a_key(tmp_path):
+    node = FakeRoot(tmp_path)
+    break_program(node, "cp", '*/etc/*" "*/etc/*', ': >"$3";')
+    assert await meet(tmp_path, nodes=2) == (1, [PAUSE, "start corosync", "stop corosync", GO_ON], False)
+    for _ in range(2):
+        assert (await node.run(arm_command())).exit_status == 1
+    assert node.read(f"{KEY}.disarmed-by-provd") == "secret"

@@ -156,7 +156,9 @@ async def test_a_replacement_in_the_original_mode_erases_only_the_named_disk(tmp
         machine.replace_disk("nvme0n1", serial="NEWDISK1")
         machine.faults = Faults(loses_init=True)
         refusal = await world.call("POST", f"{HOST}/replace", {"old_system_is_off": True}, expect=409)
-        await follow(world, refusal["checks"], "host replace", "NEWDISK1", "--old-system-is-off", "--yes")
+        assert '"disks": ["SERIAL"]' in refusal["detail"]
+        request = {"old_system_is_off": True, "disks": ["NEWDISK1"]}
+        await world.call("POST", f"{HOST}/replace", request, expect=202)
         await world.until({"id": 1}, "pxe_ready")
         world.power_on(machine)
         over = await world.until_over(await newest(world))

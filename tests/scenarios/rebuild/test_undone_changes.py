@@ -221,7 +221,8 @@ async def test_a_node_that_meets_the_others_after_a_cancelled_repair_still_gets_
         set_link(node, is_up=True)
         await until(system.path("/etc/corosync/authkey").exists)
         await trio.sleep(2 * OLD_SYSTEMS.every.total_seconds())
-        assert "return_old_system" in await node.unfinished()
+        assert "HA may be off" in (await node.unfinished())["return_old_system"]
+        await world.call("DELETE", f"{HOST}/leftovers/return_old_system", expect=409)
 
         assert (await node.repair())["outcome"] == "done"
         assert system.read().disabled_units == []
@@ -338,6 +339,12 @@ async def test_a_node_that_has_left_gets_no_commands_for_its_old_system(tmp_path
         store = node.world.daemon.parts.store
         await store.write(lambda db: node_readings.replace_all(db, {}))
         assert " ".join(store.read(not_undone)) == advice
+
+        disks = [node.machine.hardware.disks[0].serial]
+        request = {"old_system_is_off": True, "force": ["disks", "snapshot"], "disks": disks}
+        await node.cancel(await node.world.call("POST", f"{HOST}/replace", request, expect=202))
+        await store.write(lambda db: node_readings.replace_all(db, {}))
+        assert not re.search("pvesr enable|startall", " ".join(store.read(not_undone)))
 
 
 def as_the_user_of_the_container(patch):
