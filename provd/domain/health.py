@@ -33,7 +33,7 @@ class Status(StrEnum):
     RESTARTING = "restarting"
     REMOVING = "removing"
     MAINTENANCE = "maintenance"
-    WELL = "well"
+    HEALTHY = "well"
 
 
 AT_WORK = (Status.REBUILDING, Status.UPDATING, Status.RESTARTING, Status.REMOVING)
@@ -214,4 +214,4 @@ def health_of(node: NodeState) -> Health:
         return Health(status=Status.UNKNOWN, message=message, is_trouble=True)
     if reading.pools_at is None:
         return Health(status=Status.UNKNOWN, message=f"{name} is online, but provd has not read its pools.")
-    return Health(status=Status.WELL, message=f"{name} is online.")
+    return Health(status=Status.HEALTHY, message=f"{name} is online.")

@@ -251,7 +251,7 @@ def group(host: View) -> str:
     idle, or else `working`.
     """
     node = cast("NodeHealthView | None", host.get("health"))
-    status = node["status"] if node is not None else Status.WELL
+    status = node["status"] if node is not None else Status.HEALTHY
     if host["attention"] == "failed":
         return "failed"
     if status is Status.OFFLINE:
@@ -260,7 +260,7 @@ def group(host: View) -> str:
         return "waiting"
     if status is Status.MAINTENANCE or host["attention"] == "maintenance":
         return "maintenance"
-    is_idle = status is Status.WELL or (status is Status.UNKNOWN and node is not None and node["online"])
+    is_idle = status is Status.HEALTHY or (status is Status.UNKNOWN and node is not None and node["online"])
     return str(host["state"]) if host["state"] in SETTLED and is_idle else "working"
 
 
