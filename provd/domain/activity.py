@@ -122,7 +122,7 @@ class Event(StrEnum):
     BOOT_PHONE_HOME = "boot.phone_home"
     """The first-boot script of the new system has called provd."""
     BOOT_MISSING_HOP = "boot.missing_hop"
-    """The next step of a PXE boot is overdue. The message names the usual causes."""
+    """A machine is overdue in its boot or installation. The message has the cause and the next step."""
     BOOT_DIRECT = "boot.direct"
     """The live system got stuck, so the boot loader starts the installer."""
     BOOT_FLOOD = "boot.flood"

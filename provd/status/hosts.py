@@ -5,6 +5,7 @@ from typing import Literal
 
 from attrs import evolve
 
+from provd.baremetal.pxe.stalled_loaders import is_offered_anything
 from provd.domain.baremetal.identity import Question
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
@@ -62,14 +63,14 @@ def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
     allowed = parts.baremetal.deadlines.seconds_allowed(host, host.state)
     if operation is None or operation.paused or question_of(parts, host) is not None:
         return ON_TIME
-    if _asks_for_disks(parts, host) or (allowed is None and not parts.app_state.offers_installer(host)):
+    if _asks_for_disks(parts, host) or (allowed is None and not is_offered_anything(parts.app_state, host)):
         return ON_TIME
     tracker = parts.baremetal.boot_tracker
     seen = tracker.observed(host, operation)
     return assess_delay(
         evolve(seen, cluster_trouble=parts.monitoring.cluster_monitor.trouble),
         Timing(
-            since=host.state_since,
+            since=parts.baremetal.deadlines.waiting_since(host),
             now=now(),
             usual=parts.provisioning.usual_times.usual(host, operation),
             allowed=allowed,

@@ -92,6 +92,12 @@ class HostDeadlines:
         diagnosis = self._final_diagnosis(host, operation)
         return DeadlinePassed(f"{timeout} {diagnosis.cause}", advice=diagnosis.advice)
 
+    def waiting_since(self, host: Host) -> datetime:
+        """Return since when provd has waited in the host's state without a pause or a restart."""
+        waits = (wait for wait in self._running if (wait.host_id, wait.state) == (host.id, host.state))
+        began = (now() - timedelta(seconds=trio.current_time() - wait.began) for wait in waits)
+        return max([host.state_since, *began])
+
     def update(self) -> None:
         """Recompute the deadlines of all running waits, after changed server types or a disk question."""
         for running in self._running:

@@ -177,15 +177,20 @@ def _known_causes(seen: Observed) -> Iterator[Diagnosis]:
             cause = f"The machine PXE-boots from its network card {seen.other_card}, not from {offer.mac}"
             yield _fix_after_cancel(seen, cause, f"Run {_change_mac(seen)}")
     if seen.state is State.INSTALLING and seen.reached in FIRST_HOPS:
-        yield _fix(
-            seen,
-            "The machine rebooted before the installer was done, so its disk may be half written",
-            "Read the installer's log or the machine's screen for an error, and check its power supply",
-        )
+        yield _rebooted_early(seen)
     if seen.state is State.FIRST_BOOT and seen.other_change:
         yield _say(f"{seen.other_change} changes the cluster", "This one continues after it")
     if seen.state in (State.FIRST_BOOT, State.JOINING) and seen.cluster_trouble:
         yield _say(f"Cluster: {seen.cluster_trouble}", "Run `provd cluster check`, and follow its advice")
+
+
+def _rebooted_early(seen: Observed) -> Diagnosis:
+    cause = "The machine has rebooted, but its installer did not report the end. Its disk may be half written"
+    diagnosis = _fix(
+        seen, cause, "Read the installer's log for an error, and check the machine's power supply"
+    )
+    wait = "If its screen shows that the new system starts, wait. Otherwise:"
+    return diagnosis if seen.has_ended else evolve(diagnosis, next_step=f"{wait} {diagnosis.next_step}")
 
 
 def _change_mac(seen: Observed) -> str:
@@ -236,16 +241,19 @@ def _silent(seen: Observed) -> Diagnosis:
         "If its boot menu has no PXE entry, turn on “PXE” or “Network stack” in its firmware setup",
         f"If it tries PXE in vain, {network}",
     )
-    if seen.other_card is not None:
-        return _say(
-            f"{cause}, but the unregistered network card {seen.other_card} has tried a PXE boot",
-            f"If that card is in this machine, run {_change_mac(seen)} once the operation has ended, and "
-            "start again",
-            f"If it is not, check that the machine is on, that {cable}, and that {order}",
-        )
     if seen.runs_old_system:
-        return _fix(seen, cause, f"Check that {order}", f"Check that {cable}", *guesses)
-    return _fix(seen, cause, f"Check that the machine is on, that {cable}, and that {order}", *guesses)
+        diagnosis = _fix(seen, cause, f"Check that {order}", f"Check that {cable}", *guesses)
+    else:
+        diagnosis = _fix(
+            seen, cause, f"Check that the machine is on, that {cable}, and that {order}", *guesses
+        )
+    if seen.other_card is None:
+        return diagnosis
+    other_card = (
+        f"The unregistered network card {seen.other_card} has tried a PXE boot meanwhile. Only if that is in "
+        f"this machine, run {_change_mac(seen)} once the operation has ended, and start again."
+    )
+    return evolve(diagnosis, next_step=f"{diagnosis.next_step} {other_card}")
 
 
 def _no_loader(seen: Observed) -> Diagnosis:

@@ -28,6 +28,8 @@ HOPS: Mapping[str, Hop] = {
 }
 """The events that mark a step of a machine."""
 
+NOT_ERASED_YET = "nothing is erased yet"
+"""How a refusal of the live system begins."""
 REFUSALS = (Event.MACHINE_TURNED_AWAY, Event.HOST_OTHER_MACHINE)
 _DECISIONS = (Event.HOST_MACHINE_CONFIRMED, Event.DISKS_SELECTED)
 _EVENTS = (*HOPS, *REFUSALS, *_DECISIONS, Event.DISKS_ERASING, Event.HOST_OLD_SYSTEM_BOOTED)
@@ -80,7 +82,7 @@ def _after_row(seen: Observed, row: Activity, since: datetime, *, is_booting: bo
 def _after_step(seen: Observed, hop: Hop, at: datetime) -> Observed:
     """Return the observation after a step, which ends each known cause."""
     is_live = hop is Hop.LIVE_SYSTEM
-    if is_live and seen.refusal:  # It keeps asking.
+    if is_live and seen.refusal.startswith(NOT_ERASED_YET):  # It keeps asking.
         return seen
     return evolve(
         seen,
@@ -103,5 +105,8 @@ def _with_other_card(store: Store, host: Host, seen: Observed, since: datetime) 
     if not cards:
         return seen
     reported = store.read(lambda db: hardware.get(db, host.id))
-    own = [link.mac for link in reported.hardware.links if link.mac in cards] if reported else []
-    return evolve(seen, other_card=(own or cards)[0], has_other_card=bool(own))
+    known = [link.mac for link in reported.hardware.links if link.mac in cards] if reported else []
+    if known and reported is not None and reported.hardware.may_have(host.mac):
+        return evolve(seen, other_card=known[0], has_other_card=True)
+    # The report is of the machine that the host had before. Its cards must not get the installer.
+    return evolve(seen, other_card=next((card for card in cards if card not in known), None))

@@ -15,6 +15,7 @@ from attrs import Factory, evolve, frozen
 from provd.baremetal.installer.disk_setup import serial_filter
 from provd.baremetal.installer.reports import LiveInfo, UdevInfo, parse_live_info
 from provd.baremetal.progress.deadlines import HostDeadlines
+from provd.baremetal.progress.observation import NOT_ERASED_YET
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.hardware import Disk, hardware_name
 from provd.domain.baremetal.identity import Match, compare
@@ -119,7 +120,7 @@ class DiskReports:
 
     async def withhold(self, active: ActiveHost, problem: str) -> None:
         """Log why the live system gets no order to erase, once in each boot: it keeps asking."""
-        message = f"nothing is erased yet: {problem.removesuffix('.')}"
+        message = f"{NOT_ERASED_YET}: {problem.removesuffix('.')}"
         if self._withheld.get(active.host.id) != problem and self._warnings.allows(active.operation.id):
             self._withheld[active.host.id] = problem
             await self.app_state.change(

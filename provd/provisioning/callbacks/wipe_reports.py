@@ -128,18 +128,20 @@ class WipeReports:
         """
         links = [link.mac for link in info.links]
         known = self.app_state.store.read(lambda db: identities.get(db, host.id)).known
-        advice = ""
+        advice = "Start the right machine"
         if host.mac not in links:
             problem = f"has no network card {host.mac}, only {listed(list(map(str, links)))}"
-            advice = f". {OTHER_MAC}"
+            advice = OTHER_MAC
         elif sender := self.identity.foreign_sender(host, links, address):
             problem = f"sent its request from the network card {sender}, which is not in {host.hostname}"
         elif compare(known, info.identity) is Match.OTHER and known is not None:
-            problem = f"is another machine: {info.identity.described}. {host.hostname} is {known.described}"
+            problem = f"is another machine: {info.identity.described}, not {known.described}"
         else:
             return
         if self._refusals.allows(host.id):
-            message = f"{address} runs the live system, but {problem}. None of its disks was changed{advice}"
+            message = (
+                f"{address} runs the live system, but {problem}; none of its disks was changed. {advice}"
+            )
             self.app_state.note_soon(
                 NewActivity(
                     event=Event.HOST_OTHER_MACHINE, message=message, level=Level.WARNING, host_id=host.id

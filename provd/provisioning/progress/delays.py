@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from attrs import frozen
 
 from provd.baremetal.progress.diagnosis import LOOP_BOOTS, Diagnosis, Observed, diagnose
+from provd.baremetal.progress.timeline import expected_after
 from provd.baremetal.pxe.boot_progress import CurrentBoot
 from provd.baremetal.pxe.start_machine import CONTACT_SECONDS
 from provd.domain.baremetal.machine_contacts import FIRST_HOPS, Hop
@@ -35,6 +36,7 @@ class Timing:
     """How long a host has been in its state, and may stay there."""
 
     since: datetime
+    """When provd began to wait in this state. A pause or a restart of provd begins that again."""
     now: datetime
     usual: Usual | None
     allowed: float | None
@@ -86,19 +88,24 @@ def _is_stuck(seen: Observed, timing: Timing) -> bool:
 def _is_overdue(seen: Observed, timing: Timing) -> bool:
     """Whether the host has taken twice its usual time, or without one, half the time to its deadline.
 
-    A machine that has sent nothing gets only the time that firmware needs. One that downloads, or whose live
-    system reports its work, is never overdue.
+    A machine that has sent nothing gets only the time that firmware needs. One that is in its PXE boot gets
+    the time for its next step, however long the earlier ones or the operator have taken.
     """
-    watch = timing.boot.watch if timing.boot is not None else None
-    if timing.allowed is None or timing.is_downloading or (watch and watch.after is Hop.LIVE_SYSTEM):
+    if timing.allowed is None or timing.is_downloading:
         return False
-    has_rebooted = seen.state is State.INSTALLING and seen.reached in FIRST_HOPS
-    if has_rebooted and seen.at is not None and timing.now - seen.at > timedelta(seconds=INTERRUPTED):
-        return True
-    if timing.usual is not None and watch is None:
+    silent_seconds = (timing.now - max(timing.since, seen.at or timing.since)).total_seconds()
+    if seen.is_booting and seen.reached is not None:
+        # `BootTracker` watches that step, unless provd was restarted since.
+        expected = expected_after(seen.reached, own_images=seen.offer.own_images)
+        is_watched = timing.boot is not None and timing.boot.watch is not None
+        return not is_watched and expected is not None and silent_seconds > expected.seconds + SHORTEST
+    if seen.state is State.INSTALLING and seen.reached in FIRST_HOPS:
+        return silent_seconds > INTERRUPTED
+    if timing.usual is not None:
         limit = MANY_TIMES_USUAL * timing.usual.state_seconds
+    elif seen.state is State.PXE_READY:
+        limit = min(timing.allowed / 2, CONTACT_SECONDS)
     else:
-        is_silent = seen.state is State.PXE_READY and seen.reached is None
-        limit = min(timing.allowed / 2, CONTACT_SECONDS) if is_silent else timing.allowed / 2
+        limit = timing.allowed / 2
     seconds = max(SHORTEST, limit) + (FIRST_START if seen.state is State.INSTALLED else 0)
     return timing.now - timing.since > timedelta(seconds=seconds)

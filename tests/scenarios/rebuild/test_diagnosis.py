@@ -7,14 +7,19 @@ from collections.abc import Callable
 from functools import partial
 
 import pytest
+import trio
 import yaml
-from attrs import Factory, define, frozen
+from attrs import Factory, define, evolve, frozen
 
 from deploy.lab.machine.boot import firmware
 from deploy.lab.machine.boot.ipxe import FetchFailed
 from deploy.lab.machine.faults import Faults
+from deploy.lab.machine.hardware import nuc
 from deploy.lab.machine.machine import Machine, Phase
+from deploy.lab.machine.reports import system_information
 from provd.domain.activity import Event
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
+from provd.domain.hosts import Mac
 from provd.domain.notifications import TOPICS
 from scenarios.rebuild.failed_boots import HOST, node_of
 from support.daemon.command import provd
@@ -200,7 +205,7 @@ async def boot_again(lab, operation, **request):
     world = lab.world
     if lab.machine.phase is not Phase.OFF:
         await world.power_off(lab.machine)
-    if "reboot the machine" not in lab.advice.lower():
+    if "start again" in lab.advice.lower() or not (await world.operation(operation))["active"]:
         if "operation cancel" in lab.advice:
             await lab.run_advised_commands()
         operation = await world.rebuild({"id": 1}, **request)
@@ -303,3 +308,56 @@ async def test_a_node_that_starts_its_old_system_gets_the_advice_for_its_last_st
         await case.follow(lab)
         over = await boot_again(lab, operation)
         assert over["outcome"] == "done", over["detail"]
+
+
+async def test_a_boot_that_goes_on_after_a_late_fix_gets_no_new_warning(world, monkeypatch):
+    hang_in = Machine._hang_in
+
+    async def unpack_slowly(machine, stage):
+        await trio.sleep(45 if stage == "installer" else 0)
+        await hang_in(machine, stage)
+
+    monkeypatch.setattr(Machine, "_hang_in", unpack_slowly)
+    lab, operation = await start(world, monkeypatch, CASES["no such management NIC"])
+    lab.advice, _ = await first_advice(lab, operation)
+    await trio.sleep(8 * 60)
+    await remove_nic_name(lab)
+    over = await boot_again(lab, operation)
+    assert over["outcome"] == "done", over["detail"]
+    assert Event.BOOT_MISSING_HOP not in await world.events(over)
+
+
+@pytest.mark.parametrize("is_same_machine", [True, False])
+async def test_only_a_card_of_the_present_machine_is_proposed(world, monkeypatch, is_same_machine):
+    lab, operation = await start(world, monkeypatch, Case(""))
+    await world.until_over(operation)
+    await world.power_off(lab.machine)
+    other = lab.machine.hardware.nics[1].mac if is_same_machine else OTHER_MAC
+    ended = await provd("host", "edit", "nuc1", "--mac", other, config=world.lab.configuration)
+    assert ended.status == 0, ended.err
+    operation = await world.rebuild({"id": 1})
+    await world.until({"id": 1}, "pxe_ready")
+    lab.tracker.on_contact(BootContact(mac=Mac(lab.machine.mac), hop=Hop.DISCOVER, message="asked"))
+    advice, _ = await first_advice(lab, operation)
+    assert (lab.machine.mac in advice) is is_same_machine
+
+
+async def test_the_refusal_of_a_stranger_ends_with_the_next_report_of_the_machine(world, monkeypatch):
+    lab, operation = await start(world, monkeypatch, CASES["the live system hangs"])
+    await world.reported(operation, Event.BOOT_LIVE_SYSTEM)
+    await world.client.post("/api/boot/answer", json=system_information(lab.machine.hardware, "9.2"))
+    await world.reported(operation, Event.MACHINE_TURNED_AWAY)
+    lab.tracker.on_contact(BootContact(mac=Mac(lab.machine.mac), hop=Hop.LIVE_SYSTEM, message="testing"))
+    await world.reported(operation, Event.BOOT_LIVE_SYSTEM, "testing")
+    assert (await world.call("GET", HOST))["attention"] is None
+
+
+async def test_an_erasure_that_meets_another_machine_says_so_while_it_waits(world, monkeypatch):
+    lab, operation = await start(world, monkeypatch, Case(""))
+    await world.until_over(operation)
+    await world.power_off(lab.machine)
+    lab.machine.hardware = evolve(nuc(OTHER_MAC, lab.machine.ip), nics=lab.machine.hardware.nics)
+    erasure = await world.call("POST", f"{HOST}/wipe", {"hostname": "nuc1"}, expect=202)
+    world.power_on(lab.machine)
+    advice, _ = await first_advice(lab, erasure)
+    assert advice.endswith("none of its disks was changed. Start the right machine.")

@@ -52,11 +52,15 @@ def nic(facts: RebuildFacts) -> Check | None:
         advice = _nic_advice(facts) if facts.plan.management_nic and facts.cluster_node is not None else ""
         return warning("nic", message, _reported(facts), advice)
     if card is None:
+        is_remembered = facts.installer.refusal is not None and not facts.install_facts.cards
+        changed = (
+            " If you have changed its network cards since, override this check." if is_remembered else ""
+        )
         return blocked(
             "nic",
             f"The management interface is {wanted}, which {_lacks(facts)}.",
             _reported(facts),
-            _nic_advice(facts),
+            f"{_nic_advice(facts)}{changed}",
         )
     name = card.new_name or card.name
     if facts.plan.address is None and kept_address(facts) is None and card.mac != facts.host.mac:

@@ -20,9 +20,10 @@ OTHER = Mac("52:54:00:12:34:99")
     ("seen", "next_step"),
     [
         (observed(), "has a cable"),
+        (observed(other_card=OTHER), "has a cable"),
         (
             observed(other_card=OTHER),
-            f"If that card is in this machine, run `provd host edit pve3 --mac {OTHER}`",
+            f"Only if that is in this machine, run `provd host edit pve3 --mac {OTHER}`",
         ),
         (observed(Hop.DISCOVER), "UDP 69 or 4011"),
         (observed(Hop.BOOT_SERVER), "Allow TFTP"),

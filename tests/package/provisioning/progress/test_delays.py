@@ -41,8 +41,8 @@ def stopped_after(hop):
         (observed(), after(201), True),
         (observed(), after(300, usual=None), False),
         (observed(), after(301, usual=None), True),
-        (observed(Hop.INITRD), after(900, usual=None), False),
-        (observed(Hop.INITRD), after(901, usual=None), True),
+        (observed(Hop.ANSWER, state=State.INSTALLING), after(900, usual=None), False),
+        (observed(Hop.ANSWER, state=State.INSTALLING), after(901, usual=None), True),
         # What usually takes two seconds is not late after five.
         (observed(), after(60, usual=evolve(USUAL, state_seconds=2)), False),
         (observed(), after(61, usual=evolve(USUAL, state_seconds=2)), True),
@@ -50,13 +50,14 @@ def stopped_after(hop):
         (observed(state=State.INSTALLED), after(290), False),
         (observed(state=State.INSTALLED), after(291), True),
         (observed(Hop.KERNEL), after(9999, is_downloading=True), False),
-        # A hardware test reports each minute.
-        (observed(Hop.LIVE_SYSTEM), after(9999, boot=waiting_after(Hop.LIVE_SYSTEM)), False),
-        # A boot that goes on is not late, unless it only starts again and again.
-        (observed(Hop.LOADER), after(900, boot=waiting_after(Hop.LOADER)), False),
-        (observed(Hop.LOADER), after(901, boot=waiting_after(Hop.LOADER)), True),
+        # A boot that goes on is not late, also after a long hardware test or as the second attempt.
+        (observed(Hop.INITRD), after(9999, boot=waiting_after(Hop.INITRD)), False),
+        # After a restart of provd, its time counts from the last step.
+        (observed(Hop.INITRD, at=START + timedelta(hours=1)), after(3900), False),
+        (observed(Hop.INITRD, at=START + timedelta(hours=1)), after(3901), True),
+        (observed(Hop.LIVE_SYSTEM, at=START - timedelta(hours=1)), after(240), False),
         # A machine that reboots during its installation has lost power.
-        (observed(Hop.SCRIPT, **REBOOTED), after(400, usual=None), False),
+        (observed(Hop.SCRIPT, **REBOOTED), after(400), False),
         (observed(Hop.SCRIPT, **REBOOTED), after(401, usual=None), True),
         (observed(Hop.FIRST_BOOT_SCRIPT, **REBOOTED), after(401, usual=None), False),
         (observed(Hop.DISCOVER), after(40, boot=stopped_after(Hop.DISCOVER)), True),

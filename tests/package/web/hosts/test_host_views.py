@@ -1,9 +1,5 @@
 """Hosts in the API: delays, usual times and earlier operations."""
 
-from datetime import timedelta
-
-from attrs import evolve
-
 from package.web.page_lab import active, end, get, host_in, register
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import HostOptions, Mac
@@ -11,11 +7,10 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
 from provd.domain.text.secrets import Secret
 from provd.parts import Parts
-from provd.status.hosts import delay_of
 from provd.store import hosts
 from provd.store.host_changes import Change
 from provd.web.app import create_app
-from provd.web.hosts.host_views import delay_view, record_page, single_host_view
+from provd.web.hosts.host_views import record_page, single_host_view
 from provd.web.json_views import View
 
 
@@ -88,7 +83,7 @@ async def test_hosts_that_need_attention_have_a_reason(parts: Parts) -> None:
 
 
 async def test_a_late_host_has_reasons(parts: Parts) -> None:
-    """After half its deadline without a further contact."""
+    """The cause with the next step and its time, and then the other guesses."""
     parts.proxmox.passwords.configured = Secret("known")
     host = await host_in(parts, State.PXE_READY)
     path = f"/api/hosts/{host.id}/lateness"
@@ -96,12 +91,12 @@ async def test_a_late_host_has_reasons(parts: Parts) -> None:
     parts.baremetal.boot_policy.on_contact(
         BootContact(mac=host.mac, hop=Hop.LOADER, message="downloaded snponly.efi by TFTP")
     )
-    allowed = parts.baremetal.deadlines.seconds_allowed(host, host.state)
-    assert allowed is not None
     [operation] = active(parts)
-    long_ago = evolve(host, state_since=host.state_since - timedelta(seconds=allowed))
-    found = delay_of(parts, long_ago, operation)
-    assert "downloaded iPXE, but did not start it" in delay_view(found)["reasons"][0]["message"]
+    await parts.baremetal.boot_tracker._report_missing(host.mac)
+    first, *guesses = (await (await get(parts, path)).get_json())["reasons"]
+    assert "downloaded iPXE, but did not start it" in first["message"]
+    assert first["at"] is not None
+    assert [guess["at"] for guess in guesses] == [None]
     await parts.app_state.change(lambda change: end(change, operation, Outcome.CANCELLED))
     assert await (await get(parts, path)).get_json() == {"late": False, "reasons": []}
     assert (await create_app(parts).test_client().get("/api/hosts/99/lateness")).status_code == 404
