@@ -7,7 +7,7 @@ FILE = "steps.txt"
 
 
 def outline() -> str:
-    """Return the titles of all phases, and of the steps up to the installation, which the picture shows."""
+    """Return the titles of the phases, and of the steps up to the installation, whose log is pictured."""
     installing = [phase.key for phase in REBUILD].index(State.INSTALLING)
     lines = []
     for number, phase in enumerate(REBUILD):
