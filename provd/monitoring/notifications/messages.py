@@ -130,7 +130,7 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
             text = f"The {operation.noun} took {took}."
             if operation.detail:
                 title = f"{title}, with problems"
-                text = f"{text} {capitalized(operation.detail)}"
+                text = f"{text} {capitalized(operation.detail, [name])}"
         case Topic.FAILED if operation is not None:
             title = capitalized(f"{operation.noun} of {name} failed")
             text = operation.detail
@@ -158,7 +158,7 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
         event=line.event,
         topic=topic,
         title=title,
-        text=text if line.event in NODES or line.alert_id else capitalized(text),
+        text=text if line.event in NODES or line.alert_id else capitalized(text, [name]),
         url=f"{dashboard_url}{path}",
         line=line,
     )

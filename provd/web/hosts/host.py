@@ -30,7 +30,7 @@ from provd.store.host_os import config_backup
 from provd.web.baremetal.boot_once import boot_once_view
 from provd.web.host_os.config_backup import config_backups_view
 from provd.web.hosts.host_cards import installation, inventory_status, machine_view
-from provd.web.hosts.host_status import StatusFacts, blocked_actions, status_line
+from provd.web.hosts.host_status import StatusFacts, blocked_actions, lasting_detail, status_line
 from provd.web.hosts.host_views import single_host_view
 from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.running_system import running_system
@@ -234,7 +234,7 @@ def notes_of(db: Db, everyone: Sequence[Host]) -> dict[HostId, str]:
 
 
 def _describe_ending(operation: Operation) -> str:
-    return f"{operation.noun} {ending(operation.outcome, operation.detail)}"
+    return f"{operation.noun} {ending(operation.outcome, lasting_detail(operation))}"
 
 
 def _preselected_restore(parts: Parts, host: Host) -> Restore:

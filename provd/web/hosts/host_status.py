@@ -127,7 +127,7 @@ def _failed_status(facts: StatusFacts) -> StatusLine:
         text="was cancelled" if ended.outcome is Outcome.CANCELLED else "failed",
         operation=ended,
         at=ended.finished_at,
-        why=ended.detail if facts.way_back is None else ended.reason.cause,
+        why=lasting_detail(ended) if facts.way_back is None else ended.reason.cause,
         next=ahead,
     )
 
@@ -147,12 +147,16 @@ def _ready_status(facts: StatusFacts) -> StatusLine:
     )
 
 
+def lasting_detail(operation: Operation) -> str:
+    """Return the cause and the advice of an operation. Its evidence describes a state that can pass."""
+    return str(evolve(operation.reason, evidence=()))
+
+
 def _last_failure(operation: Operation | None) -> str:
     """Return a line about a failed or cancelled attempt that changed nothing. Empty if there was none."""
     if operation is None or operation.outcome is Outcome.DONE:
         return ""
-    # The evidence describes the host at that time. Its page shows what is still unfinished.
-    end = ending(operation.outcome, str(evolve(operation.reason, evidence=())))
+    end = ending(operation.outcome, lasting_detail(operation))
     return f"Last attempt: {operation.noun} {operation.id} {end}"
 
 

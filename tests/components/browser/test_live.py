@@ -50,6 +50,7 @@ PAGES = (
     "/hosts/1/add",
     "/hosts/1/files",
     "/hosts/join",
+    "/ops",
     "/ops/1",
 )
 FIXED = ("/api/docs", "/manual/.+", "/ops/1/certificate")

@@ -84,3 +84,12 @@ async def test_a_cancellation_and_its_guests_are_named_once(parts):
 async def test_a_host_name_keeps_its_case(parts):
     await stopped(parts, cause="attic did not answer", name="attic")
     assert "attic did not answer" in Page(await html(parts, "/ops/1")).text
+
+
+@pytest.mark.parametrize("path", ["/", "/hosts/1", "/ops"])
+async def test_no_other_page_repeats_a_resolved_step(parts, path):
+    host = await stopped(parts)
+    await parts.store.write(lambda db: unfinished_steps.resolve(db, host.id, "end_maintenance"))
+    text = Page(await html(parts, path)).text
+    assert "no answer" in text
+    assert LEFT not in text
