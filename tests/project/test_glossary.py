@@ -31,6 +31,7 @@ AS_IN_PROXMOX = (
 )
 NOT_PROSE = re.compile(
     r"\b(SELECT|INSERT|UPDATE|DELETE|JOIN)\b|\$\(|\.id = \?|^(host|cluster) \w+$|(?i:^network boot$)"
+    r'|^"\w+": $'
 )
 
 

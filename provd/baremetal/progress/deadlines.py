@@ -85,12 +85,16 @@ class HostDeadlines:
             raise self.passed(host, timeout)
 
     def passed(self, host: Host, timeout: str) -> DeadlinePassed:
-        """Return the error for a wait that has ended in vain: the sentence `timeout`, and the diagnosis."""
+        """Return the error for a wait that has ended in vain: the sentence `timeout`, and the diagnosis.
+
+        A known cause comes first.
+        """
         operation = self._app_state.store.read(lambda db: operations.active_on(db, host.id))
         if operation is None:
             return DeadlinePassed(timeout)
         diagnosis = self._final_diagnosis(host, operation)
-        return DeadlinePassed(f"{timeout} {diagnosis.cause}", advice=diagnosis.advice)
+        sentences = (timeout, diagnosis.cause) if diagnosis.guesses else (diagnosis.cause, timeout)
+        return DeadlinePassed(" ".join(sentences), advice=diagnosis.advice)
 
     def waiting_since(self, host: Host) -> datetime:
         """Return since when provd has waited in the host's state without a pause or a restart."""

@@ -215,7 +215,8 @@ async def restore_files(run: Run, plan: RestorePlan) -> str:
     await _write(
         run, plan, {path: entry for path, entry in blacklists.items() if not plan.needs_driver(path, unbuilt)}
     )
-    await run_script(run, _ACTIVATE, *_units_to_disable(plan, new))
+    disabled = _units_to_disable(plan, new)
+    await run_script(run, _ACTIVATE, *disabled)
     changes = [*await _restore_boot(run, plan, new, unbuilt), *(f"/{path}" for path in files)]
     if changes and (taken_back := await keep_nic_drivers(run)):
         raise ProfileFailed(taken_back)
@@ -224,7 +225,7 @@ async def restore_files(run: Run, plan: RestorePlan) -> str:
         raise ProfileFailed(f"DKMS could not build {names}, so the kernel's own drivers are not blocked")
     if wrong:
         raise ProfileFailed(f"these files differ from what provd has written: {shown(wrong)}")
-    return shown(changes)
+    return shown([*changes, *(f"{unit} (disabled)" for unit in disabled)])
 
 
 def _marks(plan: RestorePlan, files: Files) -> Sequence[str]:
@@ -346,7 +347,7 @@ async def restore_services(run: Run, plan: RestorePlan) -> str:
     """Restore the node's files in /etc/pve, start its mounts and units, and restore the settings of sshd.
 
     It also restores an /etc/resolv.conf that needs those units. All this needs the cluster, or could have
-    locked provd out at the reboot. Returns the changed files of /etc/pve and sshd.
+    locked provd out at the reboot. Returns the changed files and the started units.
     """
     new = await read_settings(run, Detail.UNITS)
     # A file that the cluster has kept may have been edited since.
@@ -365,7 +366,7 @@ async def restore_services(run: Run, plan: RestorePlan) -> str:
         await run_script(run, _BACK_UP, *ssh)
         await _write(run, plan, ssh)
         await run_script(run, _RELOAD_SSH, *ssh)
-    return shown(f"/{path}" for path in (*shared, *ssh))
+    return shown([*(f"/{path}" for path in (*shared, *names, *ssh)), *stopped])
 
 
 def _is_late(plan: RestorePlan, path: str) -> bool:

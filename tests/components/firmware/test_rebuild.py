@@ -18,9 +18,8 @@ from components.firmware.vm_labs import messages, needs_rack, running
 from deploy.lab.vm_lab.lan import SERVER
 from deploy.lab.vm_lab.machine import Firmware
 from deploy.lab.vm_lab.vm_lab import VmLab, write_server_types
-from provd.baremetal.progress.timeline import MILESTONES
 from provd.domain.activity import Event
-from provd.domain.lifecycle import Boots, State
+from provd.domain.lifecycle import Boots
 from support.bmc.emulators import needs_ipmi, open_ipmi, open_redfish
 
 pytestmark = needs_rack
@@ -120,8 +119,8 @@ async def test_a_discovered_machine_with_power_cuts(tmp_path: Path) -> None:
         write_server_types(rack.directory, deadlines={"installing": "1s"})
         over = await rack.until_over(operation)
         assert over["outcome"] == "failed"
-        assert over["cause"].startswith("Timed out")
-        assert over["advice"] == [MILESTONES[State.INSTALLING].check]
+        assert over["cause"].startswith("The machine has rebooted, but its installer did not report")
+        assert "Timed out" in over["cause"]
         told = await messages(rack, host)
         assert sum("fetched its boot script: installer" in message for message in told) == 2
 

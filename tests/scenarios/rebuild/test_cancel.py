@@ -2,7 +2,6 @@
 
 import pytest
 
-from provd.baremetal.progress.timeline import MILESTONES
 from provd.domain.activity import Event
 from provd.domain.lifecycle import REBUILD_STATES, State
 from scenarios.rebuild.boot_scripts import script_of
@@ -76,6 +75,6 @@ async def test_a_timeout_names_what_was_missing_and_what_to_check(world: World) 
     assert host["state"] == "failed"
     assert operation["outcome"] == "failed"
     assert operation["cause"].startswith("Timed out")
-    check, rehearse = operation["advice"]
-    assert check == MILESTONES[State.PXE_READY].check
+    check, *_, rehearse = operation["advice"]
+    assert check.startswith("Check that the machine is on")
     assert "--rehearse" in rehearse

@@ -244,7 +244,7 @@ async def test_the_failure_has_the_same_diagnosis_also_after_a_restart(world, mo
     lab.tracker._pxe = True
     over = await world.until_over(operation)
     cause, remedy = first.removesuffix(" Then reboot the machine by PXE.").split(". ", 1)
-    assert over["cause"].endswith(f" {cause}.")
+    assert over["cause"].startswith(cause) if CASES[name].is_known else over["cause"].endswith(f"{cause}.")
     assert over["advice"][0] == f"{remedy} Then start again."
 
 

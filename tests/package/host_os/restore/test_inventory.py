@@ -396,7 +396,7 @@ async def test_an_own_name_server_is_used_only_when_the_services_run(old, new):
     assert str(network.static_address(plan.old).dns) == "10.9.0.1"
     await actions.restore_files(new.run, plan)
     assert "etc/resolv.conf" not in new.files()
-    await actions.restore_services(new.run, plan)
+    assert await actions.restore_services(new.run, plan) == "/etc/resolv.conf"
     assert new.read("etc/resolv.conf") == "nameserver 127.0.0.1\n"
 
 
