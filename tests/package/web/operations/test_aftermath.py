@@ -93,3 +93,14 @@ async def test_no_other_page_repeats_a_resolved_step(parts, path):
     text = Page(await html(parts, path)).text
     assert "no answer" in text
     assert LEFT not in text
+
+
+@pytest.mark.parametrize(("state", "is_folded"), [(State.PXE_READY, True), (State.JOINING, False)])
+async def test_only_the_alternatives_for_a_stuck_boot_are_folded(parts, state, is_folded):
+    await host_in(parts, state)
+    [operation] = active(parts)
+    reason = Reason("no luck", advice=["First.", "Second.", "Third."])
+    await parts.app_state.change(lambda change: end(change, operation, Outcome.FAILED, reason))
+    page = Page(await html(parts, "/ops/1"))
+    assert ("more-advice" in page.all("id")) == is_folded
+    assert all(advice in page.text for advice in reason.advice)
