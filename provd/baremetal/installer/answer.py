@@ -94,7 +94,10 @@ def _management_link(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> L
     present = ", ".join(one_line(f"{link.name} ({link.mac})", 60) for link in machine.links[:16])
     advice = ""
     if plan.management_nic:
-        advice = f". Correct management_nic in its server type, or remove this optional key to use {mac}"
+        advice = (
+            ". Correct management_nic in its server type (in server-types.yaml, or under Settings), or "
+            f"remove this optional key to use {mac}"
+        )
     elif plan.management_mac:
         advice = ". The installer may lack its driver: name another NIC as management_nic in its server type"
     raise CannotInstall(f"{NO_MANAGEMENT_NIC} {plan.management_nic or mac}, only {present or 'none'}{advice}")

@@ -8,6 +8,7 @@ The codes that firmware shows are those of EDK2 (PxeBcBoot.c) and Intel's boot R
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import datetime
+from urllib.parse import urlsplit
 
 from attrs import evolve, frozen
 
@@ -36,6 +37,7 @@ class BootFacts:
     """What provd offers a machine: the configuration and the options of its host."""
 
     hostname: str
+    server_type: str
     mac: Mac
     public_url: str
     installer_url: str
@@ -126,8 +128,8 @@ def diagnose(seen: Observed) -> Diagnosis:
     return evolve(
         diagnosis,
         cause=f"{diagnosis.cause} {seen.offer.hostname} runs its old system instead of the installer.",
-        next_step=f"{diagnosis.next_step} What you change on the old system now is lost then. To keep that "
-        f"system, run `provd operation cancel {seen.operation_id}`.",
+        next_step=f"{diagnosis.next_step} Change nothing on the old system meanwhile: it will be erased. To "
+        f"get it back with its guests instead, run `provd operation cancel {seen.operation_id}`.",
     )
 
 
@@ -296,14 +298,21 @@ def _no_ipxe(seen: Observed) -> Diagnosis:
     )
     if loader:
         return diagnosis
-    return evolve(diagnosis, next_step=f"{diagnosis.next_step} provd then offers its next loader, if any.")
+    others = "Each boot gets the next loader that provd has, so try up to three times."
+    return evolve(diagnosis, next_step=f"{diagnosis.next_step} {others}")
+
+
+def _allow(url: str) -> str:
+    parts = urlsplit(url)
+    port = parts.port or (443 if parts.scheme == "https" else 80)
+    return f"Allow TCP port {port} in each firewall between the machine and provd"
 
 
 def _no_script(seen: Observed) -> Diagnosis:
     return _fix(
         seen,
         f"The machine runs iPXE, but did not fetch its boot script from {seen.offer.public_url}",
-        "Allow that port in each firewall on the way, and check that server.public_url is right for the LAN",
+        f"{_allow(seen.offer.public_url)}, and check that server.public_url is right for the LAN",
         "If it shows “No configuration methods succeeded”, the LAN's DHCP server gave iPXE no address",
         "If it shows “Nothing to boot”, that server sent a boot file of its own: remove it there",
     )
@@ -322,8 +331,8 @@ def _no_kernel(seen: Observed) -> Diagnosis:
     return _fix(
         seen,
         f"The machine has its boot script, but did not fetch the kernel from {offer.installer_url}",
-        "Allow that port in each firewall on the way. It is not the dashboard's, but server.image_listen",
-        "If the port is open, check that server.image_url is right for the LAN. iPXE shows the reason",
+        f"{_allow(offer.installer_url)} (server.image_listen, not the dashboard's port)",
+        "If the port is open, check that server.image_url is right for the LAN",
     )
 
 
@@ -357,7 +366,7 @@ def _silent_live_system(seen: Observed) -> Diagnosis:
 
 
 def _silent_installer(seen: Observed) -> Diagnosis:
-    cause = "The machine has downloaded the installer, but that did not request its answer file"
+    cause = "The machine has downloaded the installer, but no request for the answer file has come"
     diagnosis = _try(seen, cause, _installer_remedies(seen.offer))
     way_out = _original_mode(seen.offer)
     return evolve(diagnosis, guesses=(*diagnosis.guesses, f"{way_out}.")) if way_out else diagnosis
@@ -371,8 +380,8 @@ def _try(seen: Observed, cause: str, remedies: Sequence[str]) -> Diagnosis:
 def _installer_remedies(offer: BootFacts) -> list[str]:
     return _with_memory(
         offer,
-        f"{_add_argument(offer)}, if its screen is frozen",
-        f"{_EDGE_PORT}, if it shows “Network is unreachable”",
+        f"look at its screen. If that is frozen, {_add_argument(offer)}",
+        f"if it shows “Network is unreachable”, {_EDGE_PORT}",
     )
 
 
@@ -387,7 +396,7 @@ def _with_memory(offer: BootFacts, *remedies: str) -> list[str]:
 
 def _add_argument(offer: BootFacts) -> str:
     argument = "what its hardware needs" if "nomodeset" in offer.arguments else "nomodeset"
-    return f"add {argument} to installer_arguments in its server type"
+    return f"add {argument} to installer_arguments of the server type {offer.server_type}"
 
 
 def _original_mode(offer: BootFacts) -> str:

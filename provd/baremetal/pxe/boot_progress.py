@@ -317,6 +317,7 @@ class BootTracker:
         """Return what provd has offered the host's machine in this operation, and has seen of it."""
         offer = BootFacts(
             hostname=host.hostname,
+            server_type=host.server_type,
             mac=host.mac,
             public_url=self._public_url,
             installer_url=self._installer_url,

@@ -44,7 +44,8 @@ def cluster_summary(
 ) -> StatusTile:
     """Summarize the state of the nodes and guests, like `3 nodes online, 6 guests running`.
 
-    `is_urgent`: something else needs a person at once. `is_unfinished`: provd may have left a guest stopped.
+    `is_urgent`: something else needs a person at once. `is_unfinished`: an operation is stuck, or may
+    have left a guest stopped.
     """
     online = sum(node.reading.contact is Contact.ONLINE for node in nodes)
     unseen = sum(node.reading.contact is Contact.UNKNOWN for node in nodes)

@@ -22,7 +22,7 @@ from provd.web.overview.timeline import Timeline, timeline_of
 from provd.web.updates.pending import pending_of
 from provd.web.updates.schedule import schedule_status
 
-_UNFINISHED = ("guests", "leftovers", "paused")
+_UNFINISHED = ("guests", "leftovers", "paused", "machine", "disks", "password", "refused", "late")
 """The alerts with which it may be provd that has left a guest stopped."""
 
 

@@ -152,9 +152,9 @@ CASES = {
     ),
     "boots from another card": Case("--mac 02:00:00:00:01:01", change_card, arrange=register_another_card),
     "the loader hangs": Case("next loader", faults={"hangs_in": "loader"}),
-    "the image port is blocked": Case("Allow that port", allow_images, arrange=block_images),
+    "the image port is blocked": Case("Allow TCP port", allow_images, arrange=block_images),
     "the live system hangs": Case("the installer directly", nothing, {"hangs_in": "live_system"}),
-    "the kernel needs nomodeset": Case("Add nomodeset", add_nomodeset, {"needs_argument": "nomodeset"}),
+    "the kernel needs nomodeset": Case("add nomodeset", add_nomodeset, {"needs_argument": "nomodeset"}),
     "the port forwards late": Case("edge port", faults={"port_forwards_late": True}, is_known=True),
     "no such management NIC": Case(
         "remove this optional key", remove_nic_name, arrange=name_missing_nic, is_known=True
@@ -252,6 +252,8 @@ async def test_a_refused_installer_waits_for_the_owner_and_the_next_plan_knows_w
     lab, operation = await start(world, monkeypatch, CASES["no such management NIC"])
     await world.reported(operation, Event.MACHINE_TURNED_AWAY)
     assert (await world.call("GET", HOST))["attention"] == "refused"
+    await world.call("POST", "/api/cluster")
+    assert 'class="state" data-tone="warning"' in (await world.client.get("/")).text
     over = await world.until_over(operation)
     assert Event.BOOT_MISSING_HOP not in await world.events(over)
     assert "nomodeset" not in over["detail"]

@@ -9,6 +9,7 @@ from provd.domain.lifecycle import State
 
 OFFER = BootFacts(
     hostname="pve3",
+    server_type="nuc",
     mac=Mac("52:54:00:12:34:56"),
     public_url="http://provisioning.example.org:8080",
     installer_url="http://provisioning.example.org:8081/images/pve-9.2-1",
