@@ -60,8 +60,8 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
     is_disabled = record is not None and (record.is_disabled or record.is_half_enabled)
     if step == unfinished_steps.RETURN_OLD_SYSTEM and is_disabled:
         raise Conflict(
-            f"The old system of {host.hostname} is still disabled.",
-            advice=[f"Start it, and run `provd host repair {host.hostname}`. Or replace or remove the host."],
+            f"provd has not finished enabling the old system of {host.hostname}.",
+            advice=[f"When it runs, run `provd host repair {host.hostname}`. Or replace or remove the host."],
         )
     unfinished_steps.dismiss(change.db, host_id, step)
     if step == unfinished_steps.RETURN_OLD_SYSTEM:

@@ -9,7 +9,7 @@ from provd.baremetal.pxe.stalled_loaders import is_offered_anything
 from provd.domain.baremetal.identity import Question
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
-from provd.domain.operations import Operation
+from provd.domain.operations import Kind, Operation
 from provd.parts import Parts
 from provd.provisioning.progress.delays import ON_TIME, Delay, Timing, assess_delay
 from provd.store import activity, unfinished_steps
@@ -60,9 +60,11 @@ def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
 
     An operation that is paused, or waits for a choice of machine or disks, is on time.
     """
-    allowed = parts.baremetal.deadlines.seconds_allowed(host, host.state)
     if operation is None or operation.paused or question_of(parts, host) is not None:
         return ON_TIME
+    deadlines = parts.baremetal.deadlines
+    is_inspection = operation.kind is Kind.INSPECTION
+    allowed = deadlines.seconds_allowed(host, State.PXE_READY if is_inspection else host.state)
     if _asks_for_disks(parts, host) or (allowed is None and not is_offered_anything(parts.app_state, host)):
         return ON_TIME
     tracker = parts.baremetal.boot_tracker
@@ -70,7 +72,7 @@ def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
     return assess_delay(
         evolve(seen, cluster_trouble=parts.monitoring.cluster_monitor.trouble),
         Timing(
-            since=parts.baremetal.deadlines.waiting_since(host),
+            since=operation.started_at if is_inspection else deadlines.waiting_since(host),
             now=now(),
             usual=parts.provisioning.usual_times.usual(host, operation),
             allowed=allowed,

@@ -7,10 +7,10 @@ import trio
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import NotFound
 from provd.domain.lifecycle import State
-from provd.domain.operations import Operation
+from provd.domain.operations import Kind, Operation
 from provd.parts import Parts
 from provd.status.hosts import delay_of
-from provd.store import activity, hosts, operations
+from provd.store import activity, operations
 
 POLL_SECONDS = 10.0
 _WAITS_FOR_MACHINE = (State.PXE_READY, State.PXE_BOOTED, State.INSTALLING, State.INSTALLED)
@@ -20,21 +20,32 @@ async def log_late_boots(parts: Parts) -> None:
     """Check the hosts that wait for their machine, until cancelled."""
     while True:
         changed = parts.app_state.change_signal.next()
-        everyone = parts.store.read_cached(hosts.everyone)
-        if not (waiting := {host.id for host in everyone if host.state in _WAITS_FOR_MACHINE}):
+        if not _waiting(parts):
             await changed.wait()
         await trio.sleep(POLL_SECONDS)
-        for operation in parts.store.read_cached(operations.active):
-            if operation.host_id in waiting:
-                with suppress(NotFound):  # It was removed meanwhile.
-                    await _log_once(parts, operation)
+        for operation in _waiting(parts):
+            with suppress(NotFound):  # Its host was removed meanwhile.
+                await _log_once(parts, operation)
+
+
+def _waiting(parts: Parts) -> list[Operation]:
+    """Return the operations that wait for a machine to boot or to install."""
+    return [
+        operation
+        for operation in parts.store.read_cached(operations.active)
+        if operation.host_id is not None
+        and (
+            operation.kind is Kind.INSPECTION
+            or parts.app_state.host(operation.host_id).state in _WAITS_FOR_MACHINE
+        )
+    ]
 
 
 async def _log_once(parts: Parts, operation: Operation) -> None:
     assert operation.host_id is not None
     host = parts.app_state.host(operation.host_id)
     delay = delay_of(parts, host, operation)
-    if delay.diagnosis is None or delay.is_logged or host.state not in _WAITS_FOR_MACHINE:
+    if delay.diagnosis is None or delay.is_logged:
         return
     rows = parts.store.read(lambda db: activity.milestones(db, operation.id, [Event.BOOT_MISSING_HOP]))
     if not any(row.message.startswith(delay.diagnosis.cause) for row in rows):

@@ -81,6 +81,8 @@ class Observed:
     lacks_answer: bool = False
     """Whether that error is that it got no answer file."""
     live_boots: int = 0
+    loader_boots: int = 0
+    """How often it has downloaded iPXE since it last fetched a boot script."""
     runs_old_system: bool = False
     other_card: Mac | None = None
     """An unregistered network card that has tried a PXE boot since provd has waited."""
@@ -97,6 +99,11 @@ class Observed:
     def is_booting(self) -> bool:
         """Whether the machine has yet to get its answer file."""
         return self.state in (State.PXE_READY, State.PXE_BOOTED)
+
+    @property
+    def loops_in_loader(self) -> bool:
+        """Whether the machine keeps rebooting in its loader, although it has had each one by now."""
+        return self.is_booting and self.loader_boots > LOOP_BOOTS
 
 
 @frozen
@@ -137,7 +144,7 @@ def _fix(seen: Observed, cause: str, remedy: str, *guesses: str) -> Diagnosis:
     """Return a diagnosis whose remedy needs another boot. The arguments lack their full stops."""
     if not seen.is_booting and not seen.has_ended:
         return _fix_after_cancel(seen, cause, remedy, *guesses)
-    again = "Then start again" if seen.has_ended else REBOOT
+    again = "Then start again" if seen.has_ended or seen.offer.is_test else REBOOT
     if not remedy:
         again = capitalized(again.removeprefix("Then "))
     return _say(cause, ". ".join(filter(None, [remedy, again])), *guesses)
@@ -216,7 +223,8 @@ def _installer_failure(seen: Observed) -> Diagnosis:
 
 
 def _guess(seen: Observed) -> Diagnosis:
-    guess = _AFTER_STEP.get(seen.reached, _silent_installer) if seen.is_booting else _IN_STATE[seen.state]
+    reached = Hop.LOADER if seen.loops_in_loader else seen.reached
+    guess = _AFTER_STEP.get(reached, _silent_installer) if seen.is_booting else _IN_STATE[seen.state]
     diagnosis = guess(seen)
     if seen.offer.is_test and seen.state is State.PXE_READY:
         return _say(diagnosis.cause.removesuffix("."), *_TEST_MACHINE)

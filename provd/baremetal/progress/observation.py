@@ -73,7 +73,7 @@ def _after_row(seen: Observed, row: Activity, since: datetime, *, is_booting: bo
     if row.event == Event.DISKS_ERASING:
         return evolve(seen, refusal="")
     if row.event in _DECISIONS:
-        return evolve(seen, refusal=DECIDED_LATE) if seen.refusal else seen
+        return evolve(seen, refusal=DECIDED_LATE if seen.refusal else "", at=row.at)
     # An installer that has its first-boot script needs nothing more, so the refusal was for another machine.
     is_waiting = is_booting or (seen.state is State.INSTALLING and seen.reached in (None, Hop.ANSWER))
     return evolve(seen, refusal=row.message, at=row.at) if is_waiting else seen
@@ -92,6 +92,7 @@ def _after_step(seen: Observed, hop: Hop, at: datetime) -> Observed:
         was_sent_to_disk=False,
         runs_old_system=False,
         live_boots=seen.live_boots + (is_live and seen.reached is Hop.KERNEL),
+        loader_boots=0 if hop is Hop.SCRIPT else seen.loader_boots + (hop is Hop.LOADER),
     )
 
 

@@ -50,7 +50,7 @@ class WayBack:
     is_disabled: bool = False
     """Whether provd has seen the old system disabled, and never otherwise since."""
     is_half_enabled: bool = False
-    """Whether its corosync runs again, but its HA services may still be disabled."""
+    """Whether it has its corosync or its key again, but its HA services may still be disabled."""
     rebooted_at: datetime | None = None
     watched_at: datetime | None = None
     """Until when provd knows that no guest has run since its final backup."""
@@ -74,7 +74,7 @@ class WayBack:
             else f"The cluster still lists {node}, but provd has not brought its old system back yet."
         )
         if self.is_half_enabled:
-            place = f"{node} is online, but provd has not finished enabling it, so its HA may be off."
+            place = f"provd has not finished enabling {node}, so its HA may be off."
         if self.ignored:
             place += f" HA ignores {', '.join(self.ignored)}."
         if reason := self.obstacle or self.delay:

@@ -3,7 +3,7 @@
 A deadline ends an operation. Long before it, the operator wants to know whether to check the machine.
 """
 
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from attrs import frozen
 
@@ -40,7 +40,7 @@ class Timing:
     now: datetime
     usual: Usual | None
     allowed: float | None
-    """Seconds until its deadline. None for a rehearsal, whose host keeps its state."""
+    """Seconds until its deadline. None for a rehearsal or an erasure, which is only late if it is stuck."""
     boot: CurrentBoot | None = None
     """Its PXE boot, if that belongs to this operation and has not reached the answer file."""
     is_downloading: bool = False
@@ -94,18 +94,22 @@ def _is_overdue(seen: Observed, timing: Timing) -> bool:
     if timing.allowed is None or timing.is_downloading:
         return False
     silent_seconds = (timing.now - max(timing.since, seen.at or timing.since)).total_seconds()
+    waited_seconds = (timing.now - timing.since).total_seconds()
+    if seen.loops_in_loader:
+        return True
+    if seen.state is State.PXE_BOOTED and seen.was_sent_to_disk:  # during a pause
+        return silent_seconds > SHORTEST
     if seen.is_booting and seen.reached is not None:
         # `BootTracker` watches that step, unless provd was restarted since.
         expected = expected_after(seen.reached, own_images=seen.offer.own_images)
         is_watched = timing.boot is not None and timing.boot.watch is not None
         return not is_watched and expected is not None and silent_seconds > expected.seconds + SHORTEST
     if seen.state is State.INSTALLING and seen.reached in FIRST_HOPS:
-        return silent_seconds > INTERRUPTED
+        return silent_seconds > INTERRUPTED or waited_seconds > timing.allowed / 2 + INTERRUPTED
     if timing.usual is not None:
         limit = MANY_TIMES_USUAL * timing.usual.state_seconds
     elif seen.state is State.PXE_READY:
         limit = min(timing.allowed / 2, CONTACT_SECONDS)
     else:
         limit = timing.allowed / 2
-    seconds = max(SHORTEST, limit) + (FIRST_START if seen.state is State.INSTALLED else 0)
-    return timing.now - timing.since > timedelta(seconds=seconds)
+    return waited_seconds > max(SHORTEST, limit) + (FIRST_START if seen.state is State.INSTALLED else 0)

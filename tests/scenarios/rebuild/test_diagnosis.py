@@ -363,3 +363,20 @@ async def test_an_erasure_that_meets_another_machine_says_so_while_it_waits(worl
     world.power_on(lab.machine)
     advice, _ = await first_advice(lab, erasure)
     assert advice.endswith("none of its disks was changed. Start the right machine.")
+
+
+@pytest.mark.parametrize(
+    ("faults", "words"),
+    [({"no_boot_offer": True}, "has a cable"), ({"hangs_in": "live_system"}, "edge port")],
+)
+async def test_a_stuck_inspection_gets_the_diagnosis_too(world, monkeypatch, faults, words):
+    await world.start()
+    lab = Homelab(world, world.machine(faults=Faults(**faults)), monkeypatch)
+    await world.register(lab.machine, options={"cluster": "none"})
+    inspection = await world.call("POST", f"{HOST}/inspect", expect=202)
+    world.power_on(lab.machine)
+    lab.advice, _ = await first_advice(lab, inspection)
+    assert words in lab.advice
+    await repair_hardware(lab)
+    over = await boot_again(lab, inspection)
+    assert (over["id"], over["outcome"]) == (inspection["id"], "done")

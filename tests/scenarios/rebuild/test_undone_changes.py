@@ -223,6 +223,9 @@ async def test_a_node_that_meets_the_others_after_a_cancelled_repair_still_gets_
         await trio.sleep(2 * OLD_SYSTEMS.every.total_seconds())
         assert "HA may be off" in (await node.unfinished())["return_old_system"]
         await world.call("DELETE", f"{HOST}/leftovers/return_old_system", expect=409)
+        await node.type_at_console("systemctl stop corosync")
+        await trio.sleep(2 * OLD_SYSTEMS.every.total_seconds())
+        await world.call("DELETE", f"{HOST}/leftovers/return_old_system", expect=409)
 
         assert (await node.repair())["outcome"] == "done"
         assert system.read().disabled_units == []

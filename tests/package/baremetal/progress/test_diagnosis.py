@@ -29,6 +29,8 @@ OTHER = Mac("52:54:00:12:34:99")
         (observed(Hop.BOOT_SERVER), "Allow TFTP"),
         (observed(Hop.SHIM), "disable Secure Boot"),
         (observed(Hop.LOADER), "next loader"),
+        (observed(Hop.DISCOVER, loader_boots=4), "next loader"),
+        (observed(Hop.INITRD, is_test=True), "Then start again"),
         (observed(Hop.LOADER, loader="snponly.efi"), "loader: ipxe.efi"),
         (observed(Hop.LOADER, loader="ipxe.efi"), "loader: snponly.efi"),
         (observed(Hop.IPXE), "server.public_url"),

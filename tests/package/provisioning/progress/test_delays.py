@@ -62,6 +62,10 @@ def stopped_after(hop):
         (observed(Hop.FIRST_BOOT_SCRIPT, **REBOOTED), after(401, usual=None), False),
         (observed(Hop.DISCOVER), after(40, boot=stopped_after(Hop.DISCOVER)), True),
         (observed(Hop.LIVE_SYSTEM, live_boots=3), after(1), True),
+        (observed(Hop.DISCOVER, loader_boots=3), after(1, boot=waiting_after(Hop.DISCOVER)), False),
+        (observed(Hop.DISCOVER, loader_boots=4), after(1, boot=waiting_after(Hop.DISCOVER)), True),
+        (observed(Hop.SCRIPT, state=State.INSTALLING, at=START + timedelta(seconds=1200)), after(1201), True),
+        (observed(state=State.PXE_BOOTED, was_sent_to_disk=True), after(61, usual=None), True),
         (observed(Hop.INITRD, refusal="no"), after(1), True),
         (observed(runs_old_system=True), after(1), True),
         # The host of a rehearsal keeps its state.
