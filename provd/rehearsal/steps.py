@@ -140,8 +140,9 @@ async def _report(context: Context) -> None:
     for title, finding in record.findings.items():
         await context.report(Event.REHEARSAL_FINDING, f"{title}: {finding}")
     if record.problem:
-        boot = context.store.read(lambda db: describe_boot(db, context.operation.id))
-        raise CannotInstall(record.problem, evidence=[boot, "Nothing was erased."], advice=record.advice)
+        boot = context.store.read(lambda db: describe_boot(db, context.operation.id, record.problem))
+        evidence = filter(None, [boot, "Nothing was erased."])
+        raise CannotInstall(record.problem, evidence=evidence, advice=record.advice)
 
 
 REBOOT_INTO_PXE = evolve(reboot.RESTART_NODE, do=partial(reboot.request_reboot, prepare_boot=_select_pxe))

@@ -32,7 +32,14 @@ NOT_ERASED_YET = "nothing is erased yet"
 """How a refusal of the live system begins."""
 REFUSALS = (Event.MACHINE_TURNED_AWAY, Event.HOST_OTHER_MACHINE)
 _DECISIONS = (Event.HOST_MACHINE_CONFIRMED, Event.DISKS_SELECTED)
-_EVENTS = (*HOPS, *REFUSALS, *_DECISIONS, Event.DISKS_ERASING, Event.HOST_OLD_SYSTEM_BOOTED)
+_EVENTS = (
+    *HOPS,
+    *REFUSALS,
+    *_DECISIONS,
+    Event.DISKS_ERASING,
+    Event.HOST_OLD_SYSTEM_BOOTED,
+    Event.HOST_RESTARTED,
+)
 
 
 def observe(
@@ -68,6 +75,8 @@ def _after_row(seen: Observed, row: Activity, since: datetime, *, is_booting: bo
         return seen
     if hop is not None:
         return _after_step(seen, hop, row.at)
+    if row.event == Event.HOST_RESTARTED:  # Only a rehearsal logs its reboot before the machine can react.
+        return evolve(seen, reached=None, was_sent_to_disk=False) if seen.state in SETTLED else seen
     if row.event == Event.HOST_OLD_SYSTEM_BOOTED:
         return evolve(seen, runs_old_system=True)
     if row.event == Event.DISKS_ERASING:

@@ -98,17 +98,21 @@ def last_attempt(db: Db, host_id: HostId) -> Attempt | None:
 
 
 def has_fetched_script(db: Db, operation_id: OperationId) -> bool:
-    return activity.has_in(db, operation_id, [Event.HOST_SCRIPT_FETCHED, Event(f"boot.{Hop.SCRIPT}")])
+    """Whether the machine has fetched its boot script. A boot before provd's own reboot does not count."""
+    events = [Event.HOST_SCRIPT_FETCHED, Event(f"boot.{Hop.SCRIPT}"), Event.HOST_RESTARTED]
+    lines = activity.milestones(db, operation_id, events)
+    return bool(lines) and lines[-1].event != Event.HOST_RESTARTED
 
 
-def describe_boot(db: Db, operation_id: OperationId) -> str:
-    """Return a sentence about the furthest step of the operation's PXE boots."""
+def describe_boot(db: Db, operation_id: OperationId, cause: str) -> str:
+    """Return a sentence about the furthest step of the operation's PXE boots, unless `cause` has it."""
     lines = [line for line in activity.milestones(db, operation_id, EVENTS) if line.event in EVENTS]
     if not lines:
         sentence = "No PXE boot of the machine has reached provd."
     else:
         furthest = max(reversed(lines), key=lambda line: STEP_INDEX[EVENTS[line.event]])
-        sentence = f"The boot got this far: {furthest.message.rstrip('.')}."
+        reached = furthest.message.rstrip(".")
+        sentence = "" if reached in cause else f"The boot got this far: {reached}."
     if activity.has_in(db, operation_id, [Event.HOST_OLD_SYSTEM_BOOTED]):
         sentence += " It has started its old system instead of the installer."
-    return sentence
+    return sentence.lstrip()

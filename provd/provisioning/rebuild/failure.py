@@ -25,7 +25,7 @@ def explain_failure(context: Context, reason: Reason) -> Reason:
     advice = list(reason.advice)
     is_noteworthy = context.ending is Outcome.FAILED or context.departure is not None
     if BOOTS[context.host.state] is Boots.INSTALLER and is_noteworthy and not context.was_paused:
-        facts = [read(lambda db: describe_boot(db, operation.id))]
+        facts = [read(lambda db: describe_boot(db, operation.id, reason.cause))]
         if read(lambda db: activity.has_in(db, operation.id, [Event.DISKS_ERASING, Event.DISKS_ERASED])):
             facts.append("The live system was told to erase a disk, which the log names.")
             reason = evolve(reason, cause=re.sub(f"^{NOTHING_ERASED}(\\.|, and) ", "", reason.cause))
@@ -35,7 +35,7 @@ def explain_failure(context: Context, reason: Reason) -> Reason:
             facts.append(f"{context.node} runs its old system, and is in its cluster.")
         elif record is None and context.must_leave:
             facts.append(f"provd has not removed {context.node} from its cluster. Start it from its disk.")
-        evidence = [*facts, *evidence]
+        evidence = [*filter(None, facts), *evidence]
         if context.ending is Outcome.FAILED:
             advice.append(
                 f"To test the boot alone, run `provd host rebuild {operation.hostname} --rehearse`."

@@ -3,12 +3,14 @@
 import pytest
 import trio
 
+from deploy.lab.machine.faults import Faults
 from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event
+from provd.system.rate_limit import RateLimit
 from provd.updates.steps import reboot
 from scenarios.cluster.clusters import cluster_with
 from scenarios.ok_to_stop.held_gate import HOLDS
-from scenarios.rebuild.failed_boots import HOST, node_of
+from scenarios.rebuild.failed_boots import HOST, STAGES, node_of
 from scenarios.updates.small_clusters import SHUT_DOWN
 from support.daemon.world import patch_daemons
 
@@ -30,6 +32,7 @@ def hold_last_checks(file, boot_seconds, *, patch):
 
     patch.setattr(Gate, "wait", held)
     patch.setattr("provd.cluster.ok_to_stop.gate.FRESH_SECONDS", float("inf"))
+    patch.setattr(RateLimit, "allows", lambda *_: True)  # The node has just booted, so the log would skip it.
     patch.setattr(reboot, "BOOT_SECONDS", boot_seconds)
 
 
@@ -64,6 +67,18 @@ async def test_a_rehearsal_reboots_the_node_after_the_offer(tmp_path, hold, is_b
         assert over["outcome"] == "done", over["detail"]
         assert (await world.events(over)).count(Event.HOST_RESTARTED) == 1
         await node.assert_unchanged()
+
+
+async def test_a_boot_before_the_offer_does_not_count_as_that_of_the_installer(tmp_path, hold):
+    async with node_of(tmp_path, 3) as node:
+        node.machine.boot_order.put_first("0002")
+        operation = await rehearse_and_switch_off(node)
+        await node.world.power_on_node(node.machine)
+        node.machine.faults = Faults(**STAGES["firmware"])
+        hold.unlink()
+        over = await node.world.until_over(operation)
+        assert over["cause"].startswith("pve3 has started its own system instead of the installer")
+        assert "boot order" in over["advice"][0]
 
 
 @pytest.mark.parametrize("hold", [1], indirect=True)

@@ -15,6 +15,7 @@ async def test_only_a_good_machine_is_installed(world: World) -> None:
     over = await world.until_over(operation)
     assert over["outcome"] == "failed"
     assert over["cause"].startswith("the memory is defective")
+    assert over["detail"].count("the memory is defective") == 1
     await world.power_off(machine)
     assert machine.wipes() == 0
 
