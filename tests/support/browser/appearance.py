@@ -30,7 +30,7 @@ COLOURS: Mapping[str, object] = {"resultTypes": ["violations"], "runOnly": ["col
 RUN_AXE = "async (options) => (await axe.run(options)).violations"
 UNCOVER = """() => {
     const sheet = new CSSStyleSheet();
-    sheet.replaceSync(".drawer, .selection { position: static !important; }");
+    sheet.replaceSync(".drawer, .selection, dialog .buttons { position: static !important; }");
     sheet.insertRule("body { position: relative; }");
     sheet.insertRule("@media (max-width: 62rem) { .navigation { position: absolute; } }");
     document.adoptedStyleSheets.push(sheet);
