@@ -99,8 +99,8 @@ async def test_no_other_page_repeats_a_resolved_step(parts, path):
 async def test_only_the_alternatives_for_a_stuck_boot_are_folded(parts, state, is_folded):
     await host_in(parts, state)
     [operation] = active(parts)
-    reason = Reason("no luck", advice=["First.", "Second.", "Third."])
+    reason = Reason("no luck", advice=["First.", "Second.", "Try --rehearse.", "Keep its disks."])
     await parts.app_state.change(lambda change: end(change, operation, Outcome.FAILED, reason))
-    page = Page(await html(parts, "/ops/1"))
-    assert ("more-advice" in page.all("id")) == is_folded
-    assert all(advice in page.text for advice in reason.advice)
+    shown, _, folded = Page(await html(parts, "/ops/1")).text.partition("If that does not help")
+    assert all(advice in shown for advice in ("First.", "Keep its disks."))
+    assert all(advice in (folded if is_folded else shown) for advice in ("Second.", "Try --rehearse."))
