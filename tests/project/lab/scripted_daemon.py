@@ -86,6 +86,8 @@ class ScriptedDaemon:
     replies: dict[str, Reply] = Factory(dict)
     received: list[Received] = Factory(list)
     hosts: dict[str, str] = Factory(dict)
+    replying: trio.Lock = Factory(trio.Lock)
+    """A test holds it to delay the replies."""
     _arrived: trio.Event = Factory(trio.Event)
 
     def of(self, path: str) -> list[Received]:
@@ -147,7 +149,8 @@ class ScriptedDaemon:
             lines.append((b"content-type", reply.content_type.encode()))
         if reply.status in (301, 302, 307, 308):
             lines.append((b"location", b"/elsewhere"))
-        await send({"type": "http.response.start", "status": reply.status, "headers": lines})
+        async with self.replying:
+            await send({"type": "http.response.start", "status": reply.status, "headers": lines})
         await send({"type": "http.response.body", "body": reply.body})
 
 

@@ -235,8 +235,11 @@ async def test_a_running_lab(tmp_path: Path) -> None:
                     daemon.armed = True
                     daemon.hosts[FIRST] = "pxe_ready"
                     if times == 3:  # it restarts by itself, and the operator leaves its button alone
-                        power.write_text("reboot\n")
-                        await read_until(f"{FIRST}  was told to reboot")
+                        await daemon.wait_for("/api/hosts", len(daemon.of("/api/hosts")) + 1)
+                        async with daemon.replying:  # The operator knows the state, and cannot look again.
+                            power.write_text("reboot\n")
+                            await read_until(f"{FIRST}  was told to reboot")
+                            await read_until(f"{FIRST}  starts")
                     await daemon.wait_for("/api/hosts/1/installed", times)
                     await read_until(f"{FIRST}  has completed its start")
                     # provd's first-boot script does this, and the scripted one does not.
