@@ -56,7 +56,11 @@ def observe(
     for row in rows:
         seen = _after_row(seen, row, since, is_booting=is_booting)
     if last is not None and last.at > max([since, *(row.at for row in rows)]):
-        seen = _after_step(seen, last.contact.hop, last.at)
+        scripts = [row for row in rows if HOPS.get(row.event) is Hop.SCRIPT]
+        if last.contact.hop is Hop.SCRIPT and scripts:  # The log only omits a script that is the same again.
+            seen = _after_row(seen, evolve(scripts[-1], at=last.at), since, is_booting=is_booting)
+        else:
+            seen = _after_step(seen, last.contact.hop, last.at)
     if host.state in SETTLED:
         has_script = seen.reached is not None and seen.reached not in FIRST_HOPS - {Hop.SCRIPT}
         seen = evolve(seen, state=State.PXE_BOOTED if has_script else State.PXE_READY)
