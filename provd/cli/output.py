@@ -23,6 +23,9 @@ from provd.system.small_files import LARGEST_CREDENTIAL, decode_text
 
 Command = TypeVar("Command", bound=Callable[..., Any])
 
+COMMAND_OF_FLAG = "provd.command_of_flag"
+"""The key in click's `meta` for the flags that advice can name, but that only another command has."""
+
 SYMBOLS: Mapping[str, tuple[str, str]] = {
     "ok": ("✓", "green"),
     "note": ("i", "cyan"),
@@ -235,12 +238,21 @@ def check_lines(checks: Sequence[views.CheckView], width: int) -> Iterator[str]:
             yield f"{indent}→ {wrapped_text(check['advice'], width - len(indent) - 2, indent + '  ')}"
 
 
+def in_words_of_command(text: str) -> str:
+    """Return `text` with options named by their flags, and by their command if the running one lacks them."""
+    text = in_words_of(Channel.COMMAND, text)
+    context = click.get_current_context(silent=True)
+    for flag, command in (context.meta.get(COMMAND_OF_FLAG, {}) if context else {}).items():
+        text = re.sub(f"add `({flag}(?: [^`]*)?)`", rf"run `{command} \1`", text)
+    return text
+
+
 def wrapped_text(text: str, width: int, indent: str) -> str:
     """Wrap text to `width`, with `indent` before each line after the first.
 
     Text in backticks stays on one line, so that it can be copied. Options are named by their flags.
     """
-    text = in_words_of(Channel.COMMAND, text)
+    text = in_words_of_command(text)
     glued = re.sub("`[^`]*`", lambda code: code[0].replace(" ", "\0"), text)
     lines = textwrap.wrap(glued, max(width, 30), break_long_words=False, break_on_hyphens=False)
     return f"\n{indent}".join(lines).replace("\0", " ")

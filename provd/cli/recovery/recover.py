@@ -9,7 +9,8 @@ from provd.cli.consents import (
     lower_votes_option,
     old_system_option,
 )
-from provd.cli.output import can_ask, host_argument, operation_options
+from provd.cli.errors import Blocked
+from provd.cli.output import COMMAND_OF_FLAG, can_ask, host_argument, in_words_of_command, operation_options
 from provd.cli.provisioning.manual_install import fingerprint_option
 from provd.cli.provisioning.restore_preview import untested_option
 from provd.cli.recovery import replace, rescue
@@ -84,7 +85,8 @@ def recover(
     """
     replace.check_way(onto, fingerprint, for_pxe=mac is not None)
     found = client.host(host)
-    Recovery(
+    click.get_current_context().meta[COMMAND_OF_FLAG] = _flags_of_steps(found["hostname"])
+    recovery = Recovery(
         client=client,
         name=found["hostname"],
         path=f"/api/hosts/{found['id']}",
@@ -102,4 +104,21 @@ def recover(
         dry_run=dry_run,
         waits=waits or can_ask(yes),
         yes=yes,
-    ).run()
+    )
+    try:
+        recovery.run()
+    except Blocked as refusal:  # It is printed after the command has ended.
+        checks = [check | {"advice": in_words_of_command(check["advice"])} for check in refusal.checks]
+        raise Blocked(in_words_of_command(refusal.message), checks) from refusal
+
+
+def _flags_of_steps(name: str) -> dict[str, str]:
+    """Return the flags that only the command of a single step has, each with that command."""
+    own = {flag for option in recover.params for flag in option.opts}
+    return {
+        flag: f"provd host {command.name} {name}"
+        for command in (rescue.rescue, replace.replace)
+        for option in command.params
+        for flag in option.opts
+        if flag not in own
+    }

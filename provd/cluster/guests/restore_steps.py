@@ -33,6 +33,7 @@ from provd.store.host_changes import Change
 from provd.store.recovery import failback, replace
 
 READ_SECONDS = 300.0
+KEEPS_CONFIGURATION = "keeps its configuration."
 
 Volumes = Mapping[str, frozenset[str]]
 """The volume IDs by storage. A storage that cannot be listed is left out."""
@@ -155,7 +156,7 @@ async def _restore(context: Context) -> str:
         raise context.incomplete(Event.GUEST_WITHOUT_DISKS, message) from exc
     for recovery in recoveries:
         if not recovery.guest.is_whole and not recovery.guest.runs:
-            message = f"{recovery.guest.label} keeps its configuration. {recovery.message}"
+            message = f"{recovery.guest.label} {KEEPS_CONFIGURATION} {recovery.message}"
             await context.report(Event.GUEST_WITHOUT_DISKS, message, Level.WARNING)
         elif recovery.guest.start_obstacles and any(order.vmid == recovery.guest.vmid for order in orders):
             await context.report(

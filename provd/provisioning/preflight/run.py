@@ -233,7 +233,8 @@ class PreflightReport:
         `override` is the JSON field with which a request overrides the others. `then` ends the message.
         """
         if checks := self.final_blockers if forced else self.blockers:
-            reasons = " ".join(f"{check.name}: {check.message}" for check in checks)
+            risks_last = sorted(checks, key=lambda check: check.needs_consent)
+            reasons = " ".join(f"{check.name}: {check.message}" for check in risks_last)
             message = f"{self.hostname} cannot be {self.participle} now. {reasons} {then}".rstrip()
             raise BlockedByChecks(message, checks, override if self.overridable else "")
 
@@ -247,13 +248,15 @@ class BlockedByChecks(Conflict):
         self.override = override
 
     def with_advice(self, channel: Channel) -> str:
-        """Return the message, then the advice of the checks, and last the override with what it discards.
+        """Return the message with each check's advice after it, and last the override with what it discards.
 
         Commands and pages offer the override themselves, and commands print the advice with the checks.
         """
         sentences = [str(self)]
-        if channel is not Channel.COMMAND:
-            sentences += dict.fromkeys(check.advice for check in self.checks if check.advice)
+        for check in () if channel is Channel.COMMAND else self.checks:
+            if not any(check.advice in text for text in sentences):
+                before, message, after = sentences[0].partition(check.message)
+                sentences[0] = f"{before}{message} {check.advice}{after}"
         if channel is Channel.API and self.override:
             sentences.append(f"To override the checks instead, send `{self.override}`.")
             if guests := dict.fromkeys(guest.label for check in self.checks for guest in check.guests):

@@ -4,6 +4,7 @@ from collections.abc import Iterable
 
 from provd.cluster.ceph.steps import END_NOOUT
 from provd.cluster.drain.steps import END_MAINTENANCE
+from provd.recovery.repair.operation import REPAIRS
 from provd.store import unfinished_steps
 
 _RETURNS = frozenset({unfinished_steps.RETURN_GUESTS, END_MAINTENANCE.name})
@@ -33,4 +34,5 @@ def repair_label(unfinished: Iterable[str]) -> str:
             return "Return the guests"
         if steps & _STARTS:
             return "Start the guests"
-    return "Finish this step" if len(steps) == 1 else "Finish these steps"
+    titles = [step.title for step in REPAIRS if step.name in steps]
+    return titles[0] if len(titles) == 1 else "Finish these steps"

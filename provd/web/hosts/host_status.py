@@ -11,6 +11,7 @@ from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome
 from provd.domain.text.wording import ending
 from provd.provisioning.rebuild.steps.join import MARK_AS_READY
+from provd.web.operations.aftermath import about_erasing
 from provd.web.rendering import duration
 
 
@@ -148,8 +149,8 @@ def _ready_status(facts: StatusFacts) -> StatusLine:
 
 
 def lasting_detail(operation: Operation) -> str:
-    """Return the cause and the advice of an operation. Its evidence describes a state that can pass."""
-    return str(evolve(operation.reason, evidence=()))
+    """Return an operation's cause, advice and evidence of erasing. Its other evidence can pass."""
+    return str(evolve(operation.reason, evidence=about_erasing(operation.reason.evidence)))
 
 
 def _last_failure(operation: Operation | None) -> str:

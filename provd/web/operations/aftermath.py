@@ -3,6 +3,7 @@
 The stored reason describes the host at the end of the operation, and never changes.
 """
 
+import re
 from collections.abc import Sequence
 
 from attrs import frozen
@@ -10,10 +11,11 @@ from attrs import frozen
 from provd.baremetal.progress.failures import RETRY, FailureReport
 from provd.baremetal.progress.timeline import MILESTONES, NO_DISK
 from provd.domain.activity import Activity, Event
-from provd.domain.operations import BY_PROVD, TRAITS, Kind, Operation, Outcome
+from provd.domain.operations import BUILDS, BY_PROVD, TRAITS, Kind, Operation, Outcome
 from provd.provisioning.rebuild.failure import NOTHING_ERASED
 from provd.store import activity, operations, steps, unfinished_steps
 from provd.store.database import Db
+from provd.store.guests import guest_orders
 
 _CHANGES = (
     Event.HOST_CONFIGURED,
@@ -24,6 +26,8 @@ _CHANGES = (
     Event.CLUSTER_REPLICATION,
 )
 """The events with which the unfinished steps of a host can change outside an operation, as by a dismissal."""
+
+_ERASING = re.compile("told to erase|selected disks|half written")
 
 
 @frozen(kw_only=True)
@@ -40,6 +44,8 @@ class Aftermath:
     """The steps that the operation did not complete, and that are not unfinished on the host now."""
     is_in_inventory: bool = False
     """Whether the host was registered in the inventory since."""
+    waiting_guests: frozenset[str] = frozenset()
+    """The labels of its guests that need attention now."""
 
     @property
     def is_latest(self) -> bool:
@@ -56,6 +62,8 @@ class StopReport:
     left: Sequence[str]
     """How the host was left."""
     evidence: Sequence[str]
+    earlier: Sequence[str]
+    """The evidence that may have passed."""
     lines: Sequence[Activity]
 
 
@@ -78,6 +86,7 @@ def aftermath_of(db: Db, operation: Operation) -> Aftermath:
         has_changed=bool(later) or is_marked_ready or activity.has_since(db, operation, _CHANGES),
         resolved=not_done - unfinished_steps.steps(db, host_id),
         is_in_inventory=activity.has_since(db, operation, [Event.INVENTORY_TOLD]),
+        waiting_guests=frozenset(task.label for task in guest_orders.of(db, host_id)),
     )
 
 
@@ -93,20 +102,30 @@ def stop_report(
     advice = [text for text in failure.advice if text in operation.reason.advice]
     left = [text for text in failure.advice if text not in advice]
     if since.later or since.is_superseded:
-        left = [text for text in left if text not in _passing_states(operation)]
+        passed = _passing_states(operation)
+        if not any(later.kind in BUILDS and later.outcome is Outcome.DONE for later in since.later):
+            passed -= set(about_erasing(left))
+        left = [text for text in left if text not in passed]
     repeated = [*unfinished, f"{NOTHING_ERASED}."] if NO_DISK in left else unfinished
     evidence = [
         text
         for text in failure.evidence
         if text not in repeated and not text.startswith(unfinished_steps.GUESTS_AWAY)
     ]
+    current = about_erasing(evidence) if since.has_changed else evidence
     return StopReport(
         cause=failure.cause,
         advice=[text for text in advice if not text.endswith(retry_advice)],
         left=left,
-        evidence=() if since.has_changed else evidence,
+        evidence=current,
+        earlier=[text for text in evidence if text not in current],
         lines=failure.lines if operation.outcome is Outcome.FAILED else (),
     )
+
+
+def about_erasing(sentences: Sequence[str]) -> list[str]:
+    """Return the sentences that say that an operation has written to a disk, or may have."""
+    return [text for text in sentences if _ERASING.search(text)]
 
 
 def _passing_states(operation: Operation) -> set[str]:

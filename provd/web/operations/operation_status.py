@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.baremetal.progress.failures import explain, with_erased
 from provd.baremetal.progress.timeline import MILESTONES
-from provd.domain.activity import Activity, Event
+from provd.domain.activity import Activity, Event, Level
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.guests.last_guests import LastGuest
 from provd.domain.health import Contact
@@ -176,7 +176,7 @@ def _result(
     """Return the headline and problems of a finished operation, or None if it has no result to show.
 
     A rescue has its own if it saved only some guests. The latest rescue of an offline node also names the
-    lost guests.
+    lost guests, and warns of lowered votes.
     """
     read = parts.store.read
     host_id = operation.host_id
@@ -188,6 +188,9 @@ def _result(
             history = OperationResult(partial.title, (), earlier=partial.problems)
             result = history if since.is_superseded else partial
     if result and since.is_latest and host_id is not None and _is_rescue_of_offline_node(parts, operation):
+        votes = read(lambda db: activity.milestones(db, operation.id, [Event.CLUSTER_EXPECTED_VOTES]))
+        warnings = [line.message for line in votes if line.level is Level.WARNING]
+        result = evolve(result, problems=[*result.problems, *warnings])
         return with_lost_guests(result, operation.hostname, read(lambda db: guest_orders.of(db, host_id)))
     return result
 

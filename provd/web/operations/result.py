@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from attrs import frozen
 
+from provd.cluster.guests.restore_steps import KEEPS_CONFIGURATION
 from provd.domain.activity import Activity, Event, Level
 from provd.domain.operations import TRAITS, Operation, Outcome
 from provd.domain.steps import StepRow
@@ -34,6 +35,10 @@ _STATES = (
     Event.CLUSTER_FILES_REMAIN,
     Event.GUEST_STAYS,
     Event.GUEST_RESTORED,
+    Event.GUEST_NOT_STARTED,
+    Event.HOST_CONFIGURED,
+    Event.CLUSTER_REPLICATION,
+    Event.MAINTENANCE_PROGRESS,
 )
 """The warnings about how an operation has left its host. A later operation can change that."""
 _INVENTORY = (Event.INVENTORY_SKIPPED, Event.INVENTORY_PENDING)
@@ -111,7 +116,8 @@ def _logged_warnings(
         # An update has its own report.
         is_reported = line.event == Event.UPDATE_NOTE and operation.kind in RECORDED_KINDS
         if line.event in _FINDINGS:
-            yield line.message, True
+            label, is_waiting, _ = line.message.partition(f" {KEEPS_CONFIGURATION}")
+            yield line.message, not is_waiting or label in since.waiting_guests
         elif line.event in _STATES and not is_reported and not _is_of_failed_step(line, rows):
             yield line.message, not since.is_superseded
     if attempts := [line for line in warnings if line.event in _INVENTORY]:

@@ -164,7 +164,7 @@ def test_a_profile_is_applied_again(trusted: Homelab, visit: Visit) -> None:
     expect(word(page.locator("#outcome"), "done")).to_be_visible()
     compare(page)
     expect(page.get_by_role("region", name="Steps")).to_contain_text("no-such-package")
-    page.get_by_role("button", name="Finish this step").click()
+    page.get_by_role("button", name="Apply the profile").click()
     page.wait_for_url("**/ops/3")
     expect(word(page.locator("#outcome"), "failed")).to_be_visible()
     compare(page)

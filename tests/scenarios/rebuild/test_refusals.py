@@ -13,6 +13,9 @@ async def test_a_script_that_sends_the_first_advised_field_keeps_all_guests(tmp_
         while (response := await world.client.post(f"{HOST}/rebuild", json=body)).status_code == 409:
             detail = response.json()["detail"]
             assert not re.search("`--|“", detail)
+            for check in response.json().get("checks", ()):
+                if "`" in check["advice"]:
+                    assert f"{check['message']} {check['advice'].split()[0]}" in detail
             advised = json.loads("{" + re.findall("send `(.*?)`", detail)[0] + "}")
             assert not advised.keys() & {"force", *body}, detail
             body |= advised

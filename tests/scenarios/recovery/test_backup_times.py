@@ -306,3 +306,42 @@ async def test_no_choice_is_offered_where_ha_takes_the_replica(tmp_path):
         [guest] = plan["guests"]
         assert (guest["source"], guest["is_undecided"]) == ("replica", False)
         assert "provd waits for HA" in guest["message"]
+
+
+async def test_recover_names_the_command_that_has_the_advised_flag(tmp_path):
+    async with dead_node(tmp_path, WITH_OLD_BACKUP) as night:
+        _, said = await night.run("host recover pve3 --old-system-is-off --dry-run")
+        assert "add `--accept-old-backup`" in said
+        advised = re.search("For the replica, run `provd (.*?)`", said)[1]
+        status, _ = await night.run(f"{advised} --old-system-is-off --accept-missing --yes --wait")
+        assert (status, night.running_age) == (0, 600)
+
+
+async def test_a_blocked_recover_names_the_command_that_takes_a_disk(tmp_path):
+    async with dead_node(tmp_path) as night:
+        world = night.owner.world
+        await world.call("PATCH", night.owner.path, {"options": {"boot_mode": "original"}})
+        status, said = await night.recover()
+        assert status == 3
+        advised = re.search("run `provd (host replace pve3 --disk) SERIAL`", said)[1]
+        serial = night.owner.site.machines["pve3"].hardware.disks[0].serial
+        status, said = await night.run(f"{advised} {serial} --old-system-is-off --dry-run")
+        assert status == 0, said
+
+
+async def test_a_result_stops_warning_of_a_guest_that_is_back(tmp_path):
+    async with dead_node(tmp_path, clock_ahead=2 * HOUR) as night:
+        world = night.owner.world
+        await night.recover("--accept-missing --accept-old-backup")
+        operations = (await world.call("GET", "/api/operations"))["operations"]
+        [page] = (f"/ops/{it['id']}" for it in operations if it["kind"] == "replacement")
+
+        async def warns():
+            result = (
+                (await world.client.get(page)).text.partition('id="result"')[2].partition("</section>")[0]
+            )
+            return "keeps its configuration" in result.partition("earlier-warnings")[0]
+
+        assert await warns()
+        assert (await night.run("host guests pve3 --from-replica 100 --yes --wait"))[0] == 0
+        assert not await warns()

@@ -92,3 +92,19 @@ async def test_the_advice_leads_to_a_rescue_if_the_qdevice_has_died_with_the_nod
         await at_console(world, afterwards)
         assert world.cluster.read().quorate is True
         assert world.cluster.read().online_votes == 2
+
+
+async def test_the_result_of_a_rescue_warns_that_a_reboot_ends_the_lowered_votes(tmp_path):
+    async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], _):
+        with world.cluster.edit() as state:
+            state.storages.append(share("nas", []))
+            state.guests.append(server(100, "app", "pve2", "127.77.0.60", rootfs="nas:vm-100-disk-0,size=1G"))
+        await world.call("POST", "/api/hosts/1/snapshots")
+        await world.power_off(machine)
+        await world.when(
+            lambda: world.call("GET", "/api/hosts/1"), lambda host: host["health"]["status"] == "offline"
+        )
+        body = {"old_system_is_off": True, "lower_expected_votes": True}
+        ended = await world.until_over(await world.call("POST", "/api/hosts/1/rescue", body, expect=202))
+        page = (await world.client.get(f"/ops/{ended['id']}")).text
+        assert "pvecm expected 1" in page.partition('id="result"')[2].partition("</section>")[0]

@@ -23,7 +23,7 @@ def test_a_failed_step_is_repeated_and_dismissed(lab, page, screenshots):
     open_page(page, f"/ops/{operation['id']}")
     expect(page.locator("#steps [data-outcome=failed]")).to_contain_text("no-such-package")
     screenshots.observe(page, "operation-leftovers")
-    page.get_by_role("button", name="Finish this step").click()
+    page.get_by_role("button", name="Apply the profile").click()
     expect(page.locator("#outcome")).to_contain_text("failed")
 
     open_page(page, f"/hosts/{host['id']}")

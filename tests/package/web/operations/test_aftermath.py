@@ -1,14 +1,18 @@
 """The page of a failed or cancelled operation says each thing once, and no state that has passed."""
 
+from functools import partial
+
 import pytest
 
 from package.web.page_lab import Page, active, end, get, host_in, html
+from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Reason
 from provd.domain.lifecycle import Fact, State
 from provd.domain.operations import BY_PROVD, Kind, Outcome
 from provd.operation_registry import REGISTRY
 from provd.operations.unfinished import dismiss
 from provd.store import operations, unfinished_steps
+from provd.store.database import now
 
 LEFT = "The node is in maintenance."
 STARTING = "An installer that is starting"
@@ -62,7 +66,9 @@ async def test_shows_only_what_still_holds(parts, event, current):
     host = await stopped(parts)
     await parts.app_state.change(lambda change: event(change, host))
     text = Page(await html(parts, "/ops/1")).text
-    assert {part for part in (LEFT, STARTING, "What to do") if part in text} == current
+    shown = text.partition("State at the time")[0]
+    assert {part for part in (LEFT, STARTING, "What to do") if part in shown} == current
+    assert LEFT in text
     assert all(part in text for part in ("No answer", "No disk was touched.", ADVICE))
     stored = await (await get(parts, "/api/operations/1")).get_json()
     assert LEFT in stored["evidence"]
@@ -104,3 +110,29 @@ async def test_only_the_alternatives_for_a_stuck_boot_are_folded(parts, state, i
     shown, _, folded = Page(await html(parts, "/ops/1")).text.partition("If that does not help")
     assert all(advice in shown for advice in ("First.", "Keep its disks."))
     assert all(advice in (folded if is_folded else shown) for advice in ("Second.", "Try --rehearse."))
+
+
+@pytest.mark.parametrize("path", ["/ops/1", "/hosts/1"])
+async def test_a_change_of_the_host_does_not_hide_that_its_disk_was_erased(parts, path):
+    erased = "It stopped at 2%, after it began to erase the selected disks of pve1."
+    host = await host_in(parts, State.INSTALLING)
+    [operation] = active(parts)
+    await parts.app_state.change(
+        lambda change: end(change, operation, Outcome.FAILED, Reason("no", [erased]))
+    )
+    await parts.app_state.note(
+        NewActivity(event=Event.HOST_CONFIGURED, message="other disk", host_id=host.id)
+    )
+    assert erased in Page(await html(parts, path)).text.partition("State at the time")[0]
+
+
+async def test_a_disk_stays_half_written_until_an_installation_succeeds(parts):
+    host = await host_in(parts, State.INSTALLING)
+    [operation] = active(parts)
+    await parts.app_state.change(lambda change: end(change, operation, Outcome.CANCELLED))
+    for outcome, holds in ((Outcome.CANCELLED, True), (Outcome.DONE, False)):
+        again = await parts.store.write(lambda db: operations.open_(db, host, Kind.REBUILD, "me", now()))
+        await parts.store.write(
+            partial(operations.close, operation_id=again.id, outcome=outcome, reason=Reason("end"), at=now())
+        )
+        assert ("half written" in Page(await html(parts, "/ops/1")).text) == holds

@@ -21,7 +21,7 @@ from provd.web.operations import unfinished_steps
         (["start_again", "arm_ha"], "Start the guests"),
         (["return_guests", "return_old_system"], "Bring the old system back"),
         (["return_guests", "profile"], "Finish these steps"),
-        (["resume_replication"], "Finish this step"),
+        (["resume_replication"], "Complete the replication"),
     ],
 )
 def test_the_label_of_a_repair_hides_no_larger_change(steps, label):
