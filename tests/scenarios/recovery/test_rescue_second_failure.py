@@ -102,7 +102,8 @@ async def test_the_result_of_a_rescue_warns_that_a_reboot_ends_the_lowered_votes
         await world.call("POST", "/api/hosts/1/snapshots")
         await world.power_off(machine)
         await world.when(
-            lambda: world.call("GET", "/api/hosts/1"), lambda host: host["health"]["status"] == "offline"
+            lambda: world.call("GET", "/api/hosts/1"),
+            lambda host: (host["health"] or {}).get("status") == "offline",
         )
         body = {"old_system_is_off": True, "lower_expected_votes": True}
         ended = await world.until_over(await world.call("POST", "/api/hosts/1/rescue", body, expect=202))
