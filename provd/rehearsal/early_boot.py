@@ -36,9 +36,10 @@ def despite_early_boot(step: Step) -> Step:
         while not _has_started_installer(context):
             try:
                 return await step.do(context)
-            except (ClusterFailed, HostKeyMismatch):
-                if not await _await_early_boot(context):
-                    raise
+            except (ClusterFailed, HostKeyMismatch) as exc:
+                failure = exc
+            if not await _await_early_boot(context):
+                raise failure
         return None
 
     return evolve(step, do=do)
