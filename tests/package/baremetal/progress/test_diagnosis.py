@@ -1,16 +1,21 @@
 """A known cause replaces every guess, and a guess fits the last step and the host's settings."""
 
+from datetime import timedelta
 from itertools import product
 
 import pytest
 
 from package.baremetal.progress.boots import OFFER, observed
+from package.web.page_lab import active, host_in
 from provd.baremetal.progress.diagnosis import REBOOT, diagnose
+from provd.baremetal.progress.observation import observe
 from provd.baremetal.progress.timeline import CONTACTS, MILESTONES
-from provd.domain.baremetal.machine_contacts import Hop
+from provd.domain.activity import Event, NewActivity
+from provd.domain.baremetal.machine_contacts import BootContact, Hop, TimedContact
 from provd.domain.hosts import Discovery, Mac
-from provd.domain.lifecycle import State
+from provd.domain.lifecycle import Boots, State
 from provd.domain.provisioning.boot_mode import BootChoice
+from provd.store.database import now
 from provd.store.host_changes import MESSAGE_LIMIT
 
 OTHER = Mac("52:54:00:12:34:99")
@@ -125,3 +130,13 @@ def test_each_diagnosis_fits_a_row_of_the_log_and_an_ended_operation_gets_no_reb
         assert len(message) <= MESSAGE_LIMIT
         assert ".." not in message
         assert not (has_ended and ("eboot the machine" in message or "operation cancel" in message))
+
+
+async def test_a_script_that_the_log_omits_is_the_same_as_the_last(parts):
+    host = await host_in(parts, State.PXE_READY)
+    [operation] = active(parts)
+    message = f"10.0.0.5 fetched its boot script: {Boots.LOCAL_DISK}"
+    await parts.app_state.note(NewActivity(event=Event.HOST_SCRIPT_FETCHED, message=message, host_id=host.id))
+    contact = BootContact(mac=host.mac, hop=Hop.SCRIPT, message="fetched its boot script")
+    again = TimedContact(contact=contact, at=now() + timedelta(seconds=30))
+    assert observe(parts.store, host, operation, observed().offer, again).was_sent_to_disk
