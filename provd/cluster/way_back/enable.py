@@ -59,10 +59,11 @@ async def enable(context: Context, record: WayBack, *, is_alone: bool = False) -
     assert not context.app_state.offers_installer(context.host), "its guests could run, and then be erased"
     if may_have_quorum_alone(context, record):
         await _meet_nodes(context)
-    await update(context, is_disabled=False)
+    await update(context, is_disabled=False, is_half_enabled=True)
     done = await context.ask(old_system.command("release") if record.is_only_node else arm_command())
     if done.exit_status != 0:
         raise ClusterFailed(f"the old system of {context.node} could not be enabled: {done.last_lines}")
+    await update(context, is_half_enabled=False)
     if not is_alone:
         await release_guard(context, context.services.admin, await _until_online(context))
         await context.app_state.change(partial(record_return, context, record))

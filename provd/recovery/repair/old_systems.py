@@ -113,7 +113,8 @@ class OldSystems:
                 await _tell_owner(context, delay="a system with another SSH host key answers")
             return
         is_in_use = system is not None and is_online and not system.is_disabled
-        is_half_enabled = system is not None and system.needs_enabling and not system.is_disabled
+        is_still_disabled = system is not None and system.is_disabled and record.is_disabled
+        is_half_enabled = system is not None and system.needs_enabling and not is_still_disabled
         if system is not None and is_half_enabled != record.is_half_enabled:
             await update(context, is_half_enabled=is_half_enabled)
         if system is not None and is_in_use and not system.is_same(record):

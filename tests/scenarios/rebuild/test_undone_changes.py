@@ -364,3 +364,21 @@ async def test_a_repair_by_the_user_provd_is_not_the_daemons(tmp_path, monkeypat
         await node.press_reset()
         await until_repaired_after(node, repair)
         await node.assert_unchanged()
+
+
+def fail_to_enable(*, patch):
+    patch.setattr("provd.cluster.way_back.enable.arm_command", lambda: "false")
+
+
+async def test_a_node_that_a_failed_repair_has_left_disabled_cannot_be_dismissed(tmp_path, monkeypatch):
+    patch_daemons(monkeypatch, fail_to_enable)
+    async with node_of(tmp_path, 3) as node:
+        world = node.world
+        await node.cancel(rebuild := await hanging(node))
+        await reset(node)
+        for attempt in (1, 2):
+            repair = {"id": rebuild["id"] + attempt}
+            await world.reported(repair, Event.REPAIR_STARTED)
+            assert (await world.until_over(repair))["outcome"] == "failed"
+            refusal = await world.call("DELETE", f"{HOST}/leftovers/return_old_system", expect=409)
+            assert "provd host repair" in refusal["detail"]
