@@ -81,6 +81,8 @@ class Observed:
     lacks_answer: bool = False
     """Whether that error is that it got no answer file."""
     live_boots: int = 0
+    has_run_ipxe: bool = False
+    """Whether iPXE has started since the last boot script."""
     loader_boots: int = 0
     """How often it has downloaded iPXE since it last fetched a boot script."""
     runs_old_system: bool = False
@@ -223,7 +225,9 @@ def _installer_failure(seen: Observed) -> Diagnosis:
 
 
 def _guess(seen: Observed) -> Diagnosis:
-    reached = Hop.LOADER if seen.loops_in_loader else seen.reached
+    reached = seen.reached
+    if seen.loops_in_loader:
+        reached = Hop.IPXE if seen.has_run_ipxe else Hop.LOADER
     guess = _AFTER_STEP.get(reached, _silent_installer) if seen.is_booting else _IN_STATE[seen.state]
     diagnosis = guess(seen)
     if seen.offer.is_test and seen.state is State.PXE_READY:

@@ -105,6 +105,7 @@ def _after_step(seen: Observed, hop: Hop, at: datetime) -> Observed:
         was_sent_to_disk=False,
         runs_old_system=False,
         live_boots=seen.live_boots + (is_live and seen.reached is Hop.KERNEL),
+        has_run_ipxe=hop is Hop.IPXE or (seen.has_run_ipxe and hop is not Hop.SCRIPT),
         loader_boots=0 if hop is Hop.SCRIPT else seen.loader_boots + (hop is Hop.LOADER),
     )
 

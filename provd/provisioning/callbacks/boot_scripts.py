@@ -207,7 +207,7 @@ class BootScripts:
             return await self._app_state.change(
                 lambda change: change.fact(host.id, Fact.SCRIPT_FETCHED, message)
             )
-        if self._scripts.allows((host.id, host.state, host.armed_until)):
+        if self._scripts.allows((host.id, host.state, host.armed_until, boots)):
             self._app_state.note_soon(
                 NewActivity(event=Event.HOST_SCRIPT_FETCHED, message=message, host_id=host.id)
             )

@@ -140,3 +140,15 @@ async def test_a_script_that_the_log_omits_is_the_same_as_the_last(parts):
     contact = BootContact(mac=host.mac, hop=Hop.SCRIPT, message="fetched its boot script")
     again = TimedContact(contact=contact, at=now() + timedelta(seconds=30))
     assert observe(parts.store, host, operation, observed().offer, again).was_sent_to_disk
+
+
+@pytest.mark.parametrize(
+    ("hops", "advice"),
+    [(["discover", "loader"], "next loader"), (["discover", "loader", "ipxe"], "TCP port")],
+)
+async def test_a_boot_loop_keeps_the_advice_of_its_furthest_step(parts, hops, advice):
+    host = await host_in(parts, State.PXE_READY)
+    [operation] = active(parts)
+    for hop in [*hops * 5, "discover"]:
+        await parts.app_state.note(NewActivity(event=Event(f"boot.{hop}"), message=hop, host_id=host.id))
+    assert advice in diagnose(observe(parts.store, host, operation, observed().offer, None)).advice[0]
