@@ -242,9 +242,10 @@ def in_words_of_command(text: str) -> str:
     """Return `text` with options named by their flags, and by their command if the running one lacks them."""
     text = in_words_of(Channel.COMMAND, text)
     context = click.get_current_context(silent=True)
-    for flag, command in (context.meta.get(COMMAND_OF_FLAG, {}) if context else {}).items():
-        text = re.sub(f"add `({flag}(?: [^`]*)?)`", rf"run `{command} \1`", text)
-    return text
+    commands = context.meta.get(COMMAND_OF_FLAG, {}) if context else {}
+    return re.sub(
+        "add `(--[a-z-]+)", lambda it: f"run `{commands[it[1]]} {it[1]}" if it[1] in commands else it[0], text
+    )
 
 
 def wrapped_text(text: str, width: int, indent: str) -> str:

@@ -54,8 +54,8 @@ MILESTONES: Mapping[State, Milestone] = {
         next=State.INSTALLED,
         expected="the installer to report that it is done",
         left=(
-            "The disk of {host} may be half written, and the installer may still be running. Check its "
-            "screen before you rebuild it.",
+            "The disk of {host} may be half written.",
+            "The installer may still be running. Check its screen before you rebuild it.",
         ),
     ),
     State.INSTALLED: Milestone(

@@ -1,5 +1,7 @@
 """`provd host recover`: runs the operations that lead from a dead node to all its guests at home."""
 
+import shlex
+
 import click
 
 from provd.cli.client import Client, chosen_fields
@@ -85,7 +87,7 @@ def recover(
     """
     replace.check_way(onto, fingerprint, for_pxe=mac is not None)
     found = client.host(host)
-    click.get_current_context().meta[COMMAND_OF_FLAG] = _flags_of_steps(found["hostname"])
+    click.get_current_context().meta[COMMAND_OF_FLAG] = _flags_of_steps(found["hostname"], mac, onto)
     recovery = Recovery(
         client=client,
         name=found["hostname"],
@@ -112,12 +114,14 @@ def recover(
         raise Blocked(in_words_of_command(refusal.message), checks) from refusal
 
 
-def _flags_of_steps(name: str) -> dict[str, str]:
+def _flags_of_steps(name: str, mac: str | None, onto: str | None) -> dict[str, str]:
     """Return the flags that only the command of a single step has, each with that command."""
     own = {flag for option in recover.params for flag in option.opts}
+    machine = ["--mac", mac] if mac else ["--onto", onto] if onto else []
+    lines = {rescue.rescue: ["rescue", name], replace.replace: ["replace", name, *machine]}
     return {
-        flag: f"provd host {command.name} {name}"
-        for command in (rescue.rescue, replace.replace)
+        flag: f"provd host {shlex.join(words)}"
+        for command, words in lines.items()
         for option in command.params
         for flag in option.opts
         if flag not in own

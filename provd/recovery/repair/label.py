@@ -4,6 +4,7 @@ from collections.abc import Iterable
 
 from provd.cluster.ceph.steps import END_NOOUT
 from provd.cluster.drain.steps import END_MAINTENANCE
+from provd.provisioning.rebuild.steps import offline_install, start_infrastructure
 from provd.recovery.repair.operation import REPAIRS
 from provd.store import unfinished_steps
 
@@ -17,6 +18,10 @@ _END_A_DRAIN = frozenset(
         END_NOOUT.name,
     }
 )
+_LEAD_TO_MORE = frozenset(
+    {offline_install.CATCH_UP.name, *(step.name for step in start_infrastructure.STEPS)}
+)
+"""The steps whose repair runs others that change the node, so that their title would say too little."""
 
 
 def repair_label(unfinished: Iterable[str]) -> str:
@@ -35,4 +40,4 @@ def repair_label(unfinished: Iterable[str]) -> str:
         if steps & _STARTS:
             return "Start the guests"
     titles = [step.title for step in REPAIRS if step.name in steps]
-    return titles[0] if len(titles) == 1 else "Finish these steps"
+    return titles[0] if len(titles) == 1 and not steps & _LEAD_TO_MORE else "Finish these steps"

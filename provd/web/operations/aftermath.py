@@ -40,6 +40,8 @@ class Aftermath:
     """Whether the owner has since started another operation, marked the host as ready, or removed it."""
     has_changed: bool = False
     """Whether what the operation left behind may have changed, also through provd itself."""
+    has_system: bool = False
+    """Whether an installation has succeeded since, or the owner has marked the host as ready."""
     resolved: frozenset[str] = frozenset()
     """The steps that the operation did not complete, and that are not unfinished on the host now."""
     is_in_inventory: bool = False
@@ -84,6 +86,7 @@ def aftermath_of(db: Db, operation: Operation) -> Aftermath:
         later=later,
         is_superseded=is_marked_ready or not Aftermath(later=later).is_latest,
         has_changed=bool(later) or is_marked_ready or activity.has_since(db, operation, _CHANGES),
+        has_system=is_marked_ready or any(it.kind in BUILDS and it.outcome is Outcome.DONE for it in later),
         resolved=not_done - unfinished_steps.steps(db, host_id),
         is_in_inventory=activity.has_since(db, operation, [Event.INVENTORY_TOLD]),
         waiting_guests=frozenset(task.label for task in guest_orders.of(db, host_id)),
@@ -103,7 +106,7 @@ def stop_report(
     left = [text for text in failure.advice if text not in advice]
     if since.later or since.is_superseded:
         passed = _passing_states(operation)
-        if not any(later.kind in BUILDS and later.outcome is Outcome.DONE for later in since.later):
+        if not since.has_system:
             passed -= set(about_erasing(left))
         left = [text for text in left if text not in passed]
     repeated = [*unfinished, f"{NOTHING_ERASED}."] if NO_DISK in left else unfinished

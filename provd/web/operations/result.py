@@ -37,8 +37,6 @@ _STATES = (
     Event.GUEST_RESTORED,
     Event.GUEST_NOT_STARTED,
     Event.HOST_CONFIGURED,
-    Event.CLUSTER_REPLICATION,
-    Event.MAINTENANCE_PROGRESS,
 )
 """The warnings about how an operation has left its host. A later operation can change that."""
 _INVENTORY = (Event.INVENTORY_SKIPPED, Event.INVENTORY_PENDING)

@@ -21,6 +21,7 @@ from provd.web.operations import unfinished_steps
         (["start_again", "arm_ha"], "Start the guests"),
         (["return_guests", "return_old_system"], "Bring the old system back"),
         (["return_guests", "profile"], "Finish these steps"),
+        (["plan_downloads"], "Finish these steps"),
         (["resume_replication"], "Complete the replication"),
     ],
 )
