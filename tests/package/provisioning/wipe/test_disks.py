@@ -178,7 +178,9 @@ async def test_a_machine_that_does_not_boot_in_time(parts: Parts, monkeypatch: p
     host, operation = await begin(parts)
     await parts.app_state.found(host.id, lambda db: operations.get(db, operation.id).outcome)
     ended = parts.store.read(lambda db: operations.get(db, operation.id))
-    assert "did not boot the live system" in ended.detail
+    assert ended.reason.cause.startswith("No live system has reported")
+    assert ended.reason.cause.endswith("No disk was changed.")
+    assert "cable" in ended.reason.advice[0]
 
 
 async def test_a_restart_ends_the_wipe(parts: Parts, monkeypatch: pytest.MonkeyPatch) -> None:
