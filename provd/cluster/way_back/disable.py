@@ -41,9 +41,14 @@ async def hold_guests(context: Context) -> None:
     if own_record(context) is None:
         await context.app_state.change(partial(save, context, await observe(context, is_only_node=True)))
     await context.report(Event.REBUILD_WAY_BACK, console_advice(context.node, is_only_node=True))
+    await update(context, is_half_enabled=True)
     system = System.parse(await context.ask(old_system.command("hold")))
     await update(
-        context, is_disabled=system.is_disabled, boot_id=system.boot_id, host_digest=system.host_digest
+        context,
+        is_disabled=system.is_disabled,
+        is_half_enabled=not system.is_disabled,
+        boot_id=system.boot_id,
+        host_digest=system.host_digest,
     )
 
 
@@ -112,6 +117,7 @@ async def _disable(context: Context) -> bool:
         await verify_final_backups(context, opens_backups=False)
     if own_record(context) is not None:
         await context.report(Event.REBUILD_WAY_BACK, console_advice_in(cluster, node))
+    await update(context, is_half_enabled=True)
     try:
         await leave.take_offline(context)
     except SshFailed as exc:
@@ -126,6 +132,7 @@ async def _disable(context: Context) -> bool:
     await update(
         context,
         is_disabled=system.is_disabled,
+        is_half_enabled=not system.is_disabled,
         config_version=system.config_version,
         key_digest=system.key_digest,
         host_digest=system.host_digest,

@@ -107,7 +107,7 @@ def record_return(context: Context, record: WayBack, change: Change) -> None:
     """Record that the node has not left after all, and list the guests that its reboot has stopped."""
     db = change.db
     host_id = context.host_id
-    way_back.update(db, host_id, is_back=True)
+    way_back.update(db, host_id, is_back=True, is_disabled=False, is_half_enabled=False)
     departures.set_stage(db, record.operation_id, Stage.ASKED)
     if (pinned := config_backup.pinned(db, host_id)) is not None and record.is_only_node:
         config_backup.set_facts(db, pinned.id, evolve(pinned.facts, revival=None))

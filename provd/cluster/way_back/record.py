@@ -29,6 +29,16 @@ async def update(context: OperationContext, **fields: Any) -> None:
     await context.app_state.change(lambda change: way_back.update(change.db, context.host_id, **fields))
 
 
+async def note_system(context: OperationContext, system: System) -> None:
+    """Record how far somebody has enabled the old system. Once it was seen enabled, it may run guests."""
+    if (record := context.store.read(lambda db: way_back.of(db, context.host_id))) is None:
+        return
+    is_disabled = record.is_disabled and system.is_disabled
+    is_half_enabled = system.needs_enabling and not is_disabled
+    if (is_disabled, is_half_enabled) != (record.is_disabled, record.is_half_enabled):
+        await update(context, is_disabled=is_disabled, is_half_enabled=is_half_enabled)
+
+
 async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | None:
     """Return the way back of a node that is about to reboot. Raises `ClusterFailed`.
 

@@ -3,6 +3,7 @@
 from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.cluster.quorum_guard import guard_quorum
 from provd.cluster.way_back import old_system
+from provd.cluster.way_back.record import note_system
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.way_back import WayBack
@@ -23,6 +24,8 @@ async def keep_quorum(
         return
     if (system := await old_system.probe(admin, record.node)) is not None:
         is_safe = system.is_disabled
+        if not is_safe and record.is_disabled:
+            await note_system(context, system)
     elif context.operation.paused:  # The record may be from an old backup of provd.
         is_safe = False
     else:

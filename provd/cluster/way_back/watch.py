@@ -15,7 +15,7 @@ from provd.cluster.way_back import old_system
 from provd.cluster.way_back.enable import is_about_to_reboot
 from provd.cluster.way_back.last_check import require_watched
 from provd.cluster.way_back.old_system import System
-from provd.cluster.way_back.record import erased_guests, own_record, update
+from provd.cluster.way_back.record import erased_guests, note_system, own_record, update
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import CannotInstall, ClusterFailed, HostKeyMismatch, flatten_errors
@@ -99,6 +99,7 @@ async def _probe(context: Context) -> System | None:
 async def _is_unused(context: Context, record: WayBack, system: System) -> bool:
     """Whether provd has verified that the system is unused. Raises `CannotInstall` if it is in use."""
     if not system.is_disabled:
+        await note_system(context, system)
         raise CannotInstall(f"Somebody has enabled the old system of {context.node} again.")
     if record.is_only_node:  # It has quorum, so its owner can start and create guests.
         try:

@@ -50,7 +50,7 @@ class WayBack:
     is_disabled: bool = False
     """Whether provd has seen the old system disabled, and never otherwise since."""
     is_half_enabled: bool = False
-    """Whether it does not count as disabled, although its HA services or more may still be."""
+    """Whether a part of it may be disabled, such as its HA services, although `is_disabled` is not set."""
     rebooted_at: datetime | None = None
     watched_at: datetime | None = None
     """Until when provd knows that no guest has run since its final backup."""
@@ -74,7 +74,7 @@ class WayBack:
             else f"The cluster still lists {node}, but provd has not brought its old system back yet."
         )
         if self.is_half_enabled and not self.is_only_node:
-            place = f"provd has not finished enabling {node}, so its HA may be off."
+            place += " Its HA may be off."
         if self.ignored:
             place += f" HA ignores {', '.join(self.ignored)}."
         if reason := self.obstacle or self.delay:

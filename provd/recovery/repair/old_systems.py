@@ -18,7 +18,7 @@ from provd.cluster.final_backup import restore as bring_back
 from provd.cluster.replication import steps as replication
 from provd.cluster.way_back import old_system
 from provd.cluster.way_back.enable import is_about_to_reboot, record_return
-from provd.cluster.way_back.record import update, what_changed
+from provd.cluster.way_back.record import note_system, update, what_changed
 from provd.cluster.way_back.votes import keep_quorum
 from provd.domain.activity import Event, Level
 from provd.domain.background_jobs import BackgroundJob
@@ -110,19 +110,19 @@ class OldSystems:
             if is_online and not record.is_only_node and context.was_paused:
                 await _forget(context)
             else:  # It may only ask for the passphrase of a disk.
+                if is_online and record.is_half_enabled and not record.is_only_node:  # Another system votes.
+                    await update(context, is_half_enabled=False)
                 await _tell_owner(context, delay="a system with another SSH host key answers")
             return
         is_in_use = system is not None and is_online and not system.is_disabled
-        is_still_disabled = system is not None and system.is_disabled and record.is_disabled
-        is_half_enabled = system is not None and system.needs_enabling and not is_still_disabled
-        if system is not None and is_half_enabled != record.is_half_enabled:
-            await update(context, is_half_enabled=is_half_enabled)
+        if system is not None:
+            await note_system(context, system)
         if system is not None and is_in_use and not system.is_same(record):
             await _forget(context)
         elif obstacle := record.obstacle or context.store.read(
             partial(_later_operation, context.host_id, record)
         ):
-            if is_in_use and not is_half_enabled and not record.is_back:
+            if system is not None and is_in_use and not system.needs_enabling and not record.is_back:
                 # The owner has enabled it. The rest waits for a repair.
                 await context.app_state.change(partial(_accept_return, context, record))
             await _tell_owner(context, obstacle=obstacle)
@@ -160,7 +160,7 @@ async def _keep_quorum(context: Context, record: WayBack) -> bool:
         return False  # A cluster that does not answer has its own alert.
     if (entry := cluster.node(record.node)) is not None and entry.online:
         if record.is_disabled:
-            await update(context, is_disabled=False)
+            await update(context, is_disabled=False, is_half_enabled=True)
         return True
     if entry is None and cluster.quorate and not cluster.is_standalone:
         await context.app_state.change(partial(_accept_removal, context))

@@ -16,6 +16,7 @@ from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase
 from provd.cluster.connect.forget import not_undone
 from provd.domain.activity import Event
+from provd.domain.cluster.way_back import enable_command
 from provd.recovery.repair.old_systems import OLD_SYSTEMS
 from provd.store.monitoring import node_readings
 from scenarios.rebuild.failed_boots import HOST, NAME, STAGES, hanging, node_of
@@ -382,3 +383,18 @@ async def test_a_node_that_a_failed_repair_has_left_disabled_cannot_be_dismissed
             assert (await world.until_over(repair))["outcome"] == "failed"
             refusal = await world.call("DELETE", f"{HOST}/leftovers/return_old_system", expect=409)
             assert "provd host repair" in refusal["detail"]
+
+
+async def test_no_votes_are_lowered_for_a_node_that_provd_has_seen_enabled(tmp_path):
+    """It may run guests with a quorum of its own, out of sight."""
+    async with node_of(tmp_path, 2) as node:
+        world = node.world
+        await node.cancel(await hanging(node))
+        await world.node_down("pve1")
+        await reset(node)
+        await node.type_at_console(enable_command(has_qdevice=False))
+        await trio.sleep(3 * OLD_SYSTEMS.every.total_seconds())
+        await world.power_off(node.machine)
+        await world.node_up("pve1")
+        await trio.sleep(6 * OLD_SYSTEMS.every.total_seconds())
+        assert not world.cluster.read().quorate
