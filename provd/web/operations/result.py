@@ -6,7 +6,7 @@ from attrs import frozen
 
 from provd.cluster.guests.restore_steps import KEEPS_CONFIGURATION
 from provd.domain.activity import Activity, Event, Level
-from provd.domain.operations import TRAITS, Operation, Outcome
+from provd.domain.operations import TRAITS, Kind, Operation, Outcome
 from provd.domain.steps import StepRow
 from provd.domain.updates.results import RECORDED_KINDS
 from provd.operations.sequence import NOT_ALL_STEPS
@@ -40,7 +40,7 @@ _STATES = (
 )
 """The warnings about how an operation has left its host. A later operation can change that."""
 _INVENTORY = (Event.INVENTORY_SKIPPED, Event.INVENTORY_PENDING)
-RESULT_EVENTS = (*_FINDINGS, *_STATES, *_INVENTORY)
+RESULT_EVENTS = (*_FINDINGS, *_STATES, *_INVENTORY, Event.CLUSTER_REPLICATION)
 """The events whose warnings outlast an operation. The others, such as a slow boot, end with its success."""
 
 
@@ -118,6 +118,8 @@ def _logged_warnings(
             yield line.message, not is_waiting or label in since.waiting_guests
         elif line.event in _STATES and not is_reported and not _is_of_failed_step(line, rows):
             yield line.message, not since.is_superseded
+        elif line.event == Event.CLUSTER_REPLICATION and operation.kind is Kind.DECOMMISSION:
+            yield line.message, True  # Otherwise it is an unfinished step of the host.
     if attempts := [line for line in warnings if line.event in _INVENTORY]:
         yield attempts[-1].message, not since.is_in_inventory
 

@@ -124,3 +124,12 @@ async def test_idle_steps_are_hidden(parts, monkeypatch):
     text = Page(await html(parts, "/ops/1")).text
     assert "Step profile" in text
     assert "Step network" not in text
+
+
+async def test_paused_replication_is_only_a_warning_of_a_removal(parts):
+    await host_in(parts, State.JOINING)
+    await log(parts, Event.CLUSTER_REPLICATION, "run pvesr delete")
+    await finish(parts)
+    assert result(parts).problems == []
+    await parts.store.write(lambda db: db.execute("UPDATE operations SET kind = ?", (Kind.DECOMMISSION,)))
+    assert result(parts).problems == ["run pvesr delete"]
