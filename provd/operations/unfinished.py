@@ -61,7 +61,10 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
     if step == unfinished_steps.RETURN_OLD_SYSTEM and is_disabled:
         raise Conflict(
             f"provd has not finished enabling the old system of {host.hostname}.",
-            advice=[f"When it runs, run `provd host repair {host.hostname}`. Or replace or remove the host."],
+            advice=[
+                f"When it runs, run `provd host repair {host.hostname}`. Or replace or remove the host.",
+                "If provd cannot log in to it, run `provd cluster check`.",
+            ],
         )
     unfinished_steps.dismiss(change.db, host_id, step)
     if step == unfinished_steps.RETURN_OLD_SYSTEM:

@@ -11,7 +11,7 @@ All commands for the cluster run on another node. Each step does nothing if it w
 host is not in the cluster.
 """
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
 
@@ -100,13 +100,17 @@ class ClusterLeave:
 
     # --- out of the cluster ---
 
-    async def take_offline(self, context: OperationContext) -> None:
+    async def take_offline(
+        self, context: OperationContext, after_login: Callable[[], Awaitable[None]] | None = None
+    ) -> None:
         """Disable and stop the cluster services of a running node, which keeps its entry.
 
         The caller holds the membership lock. Raises `SshFailed` and `ClusterFailed`.
         """
         await self._ignore_discarded(context)
         async with self._old_system(context.node) as session:
+            if after_login is not None:
+                await after_login()
             await _disable_services(context, session)
             await stop_voting(context, self._admin, session)
 

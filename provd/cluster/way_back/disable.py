@@ -41,6 +41,7 @@ async def hold_guests(context: Context) -> None:
     if own_record(context) is None:
         await context.app_state.change(partial(save, context, await observe(context, is_only_node=True)))
     await context.report(Event.REBUILD_WAY_BACK, console_advice(context.node, is_only_node=True))
+    await context.ask(old_system.command())  # If the login fails, nothing can be held.
     await update(context, is_half_enabled=True)
     system = System.parse(await context.ask(old_system.command("hold")))
     await update(
@@ -117,9 +118,8 @@ async def _disable(context: Context) -> bool:
         await verify_final_backups(context, opens_backups=False)
     if own_record(context) is not None:
         await context.report(Event.REBUILD_WAY_BACK, console_advice_in(cluster, node))
-    await update(context, is_half_enabled=True)
     try:
-        await leave.take_offline(context)
+        await leave.take_offline(context, after_login=partial(update, context, is_half_enabled=True))
     except SshFailed as exc:
         message = f"provd cannot disable the cluster services of {node}: {exc}"
         if entry.online and dependent_node(cluster, node, entry.votes):  # Its reboot would take the quorum.

@@ -12,7 +12,7 @@ from attrs import evolve
 from provd.cluster.quorum_guard import release_guard
 from provd.cluster.way_back import old_system
 from provd.cluster.way_back.old_system import System
-from provd.cluster.way_back.record import own_record, update, what_changed
+from provd.cluster.way_back.record import note_system, own_record, update, what_changed
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.way_back import WayBack
@@ -57,9 +57,9 @@ async def enable(context: Context, record: WayBack, *, is_alone: bool = False) -
     is only enabled once its corosync has met another node.
     """
     assert not context.app_state.offers_installer(context.host), "its guests could run, and then be erased"
+    await update(context, is_disabled=False, is_half_enabled=True)
     if may_have_quorum_alone(context, record):
         await _meet_nodes(context)
-    await update(context, is_disabled=False, is_half_enabled=True)
     done = await context.ask(old_system.command("release") if record.is_only_node else arm_command())
     if done.exit_status != 0:
         raise ClusterFailed(f"the old system of {context.node} could not be enabled: {done.last_lines}")
@@ -129,8 +129,10 @@ async def undo(context: Context, record: WayBack) -> None:
         return
     with trio.move_on_after(UNDO_SECONDS), suppress(ClusterFailed, HostKeyMismatch):
         system = await old_system.probe(context.services.admin, context.node)
-        if system is not None and not await what_changed(context, record, system):
-            await enable(context, record)
+        if system is not None:
+            await note_system(context, system)
+            if not await what_changed(context, record, system):
+                await enable(context, record)
 
 
 def on_cancel(context: Context) -> Iterator[str]:

@@ -16,6 +16,7 @@ from provd.operations.context import Context
 from provd.proxmox.context import OperationContext
 from provd.store import unfinished_steps
 from provd.store.cluster import way_back
+from provd.store.database import Db
 from provd.store.host_changes import Change
 
 
@@ -31,12 +32,22 @@ async def update(context: OperationContext, **fields: Any) -> None:
 
 async def note_system(context: OperationContext, system: System) -> None:
     """Record how far somebody has enabled the old system. Once it was seen enabled, it may run guests."""
-    if (record := context.store.read(lambda db: way_back.of(db, context.host_id))) is None:
-        return
-    is_disabled = record.is_disabled and system.is_disabled
-    is_half_enabled = system.needs_enabling and not is_disabled
-    if (is_disabled, is_half_enabled) != (record.is_disabled, record.is_half_enabled):
-        await update(context, is_disabled=is_disabled, is_half_enabled=is_half_enabled)
+
+    def changed(db: Db) -> WayBack | None:
+        if (record := way_back.of(db, context.host_id)) is None:
+            return None
+        is_disabled = record.is_disabled and system.is_disabled
+        seen = evolve(
+            record, is_disabled=is_disabled, is_half_enabled=system.needs_enabling and not is_disabled
+        )
+        return seen if seen != record else None
+
+    def write(change: Change) -> None:
+        if (seen := changed(change.db)) is not None:
+            way_back.put(change.db, context.host_id, seen)
+
+    if context.store.read(changed) is not None:
+        await context.app_state.change(write)
 
 
 async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | None:

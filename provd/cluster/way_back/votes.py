@@ -3,7 +3,7 @@
 from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.cluster.quorum_guard import guard_quorum
 from provd.cluster.way_back import old_system
-from provd.cluster.way_back.record import note_system
+from provd.cluster.way_back.record import note_system, own_record
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.way_back import WayBack
@@ -31,7 +31,8 @@ async def keep_quorum(
     else:
         # The owner can have enabled it out of provd's sight. With most of the votes, it has quorum then.
         is_booting = context.host.state is State.PXE_BOOTED
-        is_safe = (record.is_disabled or is_booting) and entry.votes <= votes
+        current = own_record(context)
+        is_safe = current is not None and (current.is_disabled or is_booting) and entry.votes <= votes
     if is_safe:
         await context.app_state.authority.require()
         await admin.expect_votes(votes, avoid=record.node)

@@ -173,7 +173,9 @@ async def _report_if_held(context: Context, record: WayBack) -> None:
     """Tell the owner once if the old system runs disabled, while its rebuild is paused."""
     with suppress(HostKeyMismatch):
         system = await old_system.probe(context.services.admin, record.node)
-        if system is not None and system.is_disabled:
+        if system is not None and not system.is_disabled:
+            await note_system(context, system)
+        elif system is not None:
             message = (
                 f"{record.node} runs its old system, which starts no guest while its rebuild is paused. "
                 f"To get it back, run `provd operation cancel {record.operation_id}`"

@@ -20,7 +20,7 @@ from provd.cluster.way_back.enable import (
     record_return,
 )
 from provd.cluster.way_back.old_system import System
-from provd.cluster.way_back.record import other_node, update, what_changed
+from provd.cluster.way_back.record import note_system, other_node, update, what_changed
 from provd.domain.activity import Event
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import ClusterFailed
@@ -39,6 +39,7 @@ async def _old_system(context: Context, record: WayBack) -> System:
     """Take the membership lock, and read the old system. Raises `ClusterFailed`."""
     await context.services[MembershipLock].acquire(context.operation)
     system = System.parse(await context.ask(old_system.command()))
+    await note_system(context, system)
     if is_about_to_reboot(record, system):
         raise ClusterFailed(f"{context.node} is about to reboot.", advice=["Repair it when it is back."])
     return system

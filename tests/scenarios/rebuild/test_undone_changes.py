@@ -2,6 +2,8 @@
 
 import json
 import re
+import sqlite3
+from contextlib import closing
 from functools import partial
 
 import pytest
@@ -385,16 +387,26 @@ async def test_a_node_that_a_failed_repair_has_left_disabled_cannot_be_dismissed
             assert "provd host repair" in refusal["detail"]
 
 
-async def test_no_votes_are_lowered_for_a_node_that_provd_has_seen_enabled(tmp_path):
+@pytest.mark.parametrize("is_paused", [False, True])
+async def test_no_votes_are_lowered_for_a_node_that_provd_has_seen_enabled(tmp_path, is_paused):
     """It may run guests with a quorum of its own, out of sight."""
     async with node_of(tmp_path, 2) as node:
         world = node.world
-        await node.cancel(await hanging(node))
+        rebuild = await hanging(node)
+        if is_paused:
+            await world.stop()
+            with closing(sqlite3.connect(world.database)) as db, db:
+                db.execute("UPDATE operations SET paused = 'restored' WHERE id = ?", (rebuild["id"],))
+            await world.start()
+        else:
+            await node.cancel(rebuild)
         await world.node_down("pve1")
         await reset(node)
         await node.type_at_console(enable_command(has_qdevice=False))
         await trio.sleep(3 * OLD_SYSTEMS.every.total_seconds())
         await world.power_off(node.machine)
         await world.node_up("pve1")
+        if is_paused:
+            await node.cancel(rebuild)
         await trio.sleep(6 * OLD_SYSTEMS.every.total_seconds())
         assert not world.cluster.read().quorate

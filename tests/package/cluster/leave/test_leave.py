@@ -4,6 +4,7 @@ from collections.abc import AsyncIterator
 from datetime import UTC, datetime
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 import trio
@@ -217,7 +218,8 @@ async def test_does_not_remove_a_node_that_cannot_be_disarmed(world: World) -> N
     (world.root("pve2") / "etc/corosync/authkey.disarmed-by-provd/x").mkdir(parents=True)
     node = await world.leaver("pve2")
     with pytest.raises(SshFailed, match="could not be disabled"):
-        await world.cluster_leave.take_offline(node)
+        await world.cluster_leave.take_offline(node, after_login := AsyncMock())
+    after_login.assert_awaited_once()
     async with trio.open_nursery() as nursery:
         nursery.start_soon(world.cluster_leave.leave_for_good, node)
         await world.reported(Event.HOST_POWER_OFF_NEEDED)
@@ -249,7 +251,8 @@ async def test_removes_a_node_that_is_off(world: World) -> None:
     node = await world.leaver("pve2")
     await world.lab.off("pve2")
     with pytest.raises(SshFailed):
-        await world.cluster_leave.take_offline(node)
+        await world.cluster_leave.take_offline(node, after_login := AsyncMock())
+    after_login.assert_not_awaited()
     assert "pve2" in world.nodes()
     for _ in range(2):
         await world.cluster_leave.leave_when_offline(node)
