@@ -10,7 +10,7 @@ from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.quorum_guard import dependent_node
 from provd.cluster.way_back import old_system
 from provd.cluster.way_back.old_system import System
-from provd.cluster.way_back.record import erased_guests, observe, own_record, save, update
+from provd.cluster.way_back.record import erased_guests, note_system, observe, own_record, save, update
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.way_back import console_advice
@@ -48,6 +48,7 @@ async def hold_guests(context: Context) -> None:
         context,
         is_disabled=system.is_disabled,
         is_half_enabled=not system.is_disabled,
+        was_seen_enabled=False,
         boot_id=system.boot_id,
         host_digest=system.host_digest,
     )
@@ -61,6 +62,8 @@ async def must_reboot(context: Context) -> bool:
     if record is None or record.rebooted_at is None or record.rebooted_at < context.operation.started_at:
         return True
     system = await old_system.probe(context.services.admin, context.node)
+    if system is not None:
+        await note_system(context, system)
     return system is not None and system.boot_id == record.boot_id
 
 
@@ -69,6 +72,7 @@ async def reboot(context: Context) -> None:
     await context.services[NetworkStart].select_network_boot(context.host)
     try:
         system = System.parse(await context.ask(old_system.command()))
+        await note_system(context, system)
         await update(context, boot_id=system.boot_id, rebooted_at=now(), watched_at=now())
         await context.ask(pxe_reboot_command(context.host.mac))
     except ClusterFailed as exc:
@@ -133,6 +137,7 @@ async def _disable(context: Context) -> bool:
         context,
         is_disabled=system.is_disabled,
         is_half_enabled=not system.is_disabled,
+        was_seen_enabled=False,
         config_version=system.config_version,
         key_digest=system.key_digest,
         host_digest=system.host_digest,

@@ -20,10 +20,13 @@ from provd.system.polling import Pauses
 SECONDS = 20.0
 """The installer waits for its answer file meanwhile."""
 POLL_SECONDS = 2.0
+ENABLED_AGAIN = "Somebody has enabled the old system of {} again."
 
 
 def require_watched(context: OperationContext, record: WayBack | None) -> None:
-    """Raise `CannotInstall` unless provd knows that no guest has run since its final backup."""
+    """Raise `CannotInstall` if the old system is in use, or a guest may have run since its final backup."""
+    if record is not None and record.was_seen_enabled:
+        raise CannotInstall(ENABLED_AGAIN.format(context.node))
     if erased_guests(context) and not (
         record is not None and record.is_disabled and record.is_watched(now())
     ):

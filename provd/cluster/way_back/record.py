@@ -38,7 +38,10 @@ async def note_system(context: OperationContext, system: System) -> None:
             return None
         is_disabled = record.is_disabled and system.is_disabled
         seen = evolve(
-            record, is_disabled=is_disabled, is_half_enabled=system.needs_enabling and not is_disabled
+            record,
+            is_disabled=is_disabled,
+            is_half_enabled=system.needs_enabling and not is_disabled,
+            was_seen_enabled=record.was_seen_enabled or is_disabled != record.is_disabled,
         )
         return seen if seen != record else None
 

@@ -32,7 +32,10 @@ async def keep_quorum(
         # The owner can have enabled it out of provd's sight. With most of the votes, it has quorum then.
         is_booting = context.host.state is State.PXE_BOOTED
         current = own_record(context)
-        is_safe = current is not None and (current.is_disabled or is_booting) and entry.votes <= votes
+        is_unused = (
+            current is not None and (current.is_disabled or is_booting) and not current.was_seen_enabled
+        )
+        is_safe = is_unused and entry.votes <= votes
     if is_safe:
         await context.app_state.authority.require()
         await admin.expect_votes(votes, avoid=record.node)

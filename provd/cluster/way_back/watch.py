@@ -13,7 +13,7 @@ from provd.cluster.final_backup.back_up import GuestChanged, require_guests_off
 from provd.cluster.last_node.steps import old_system_runs, while_old_system_is_off
 from provd.cluster.way_back import old_system
 from provd.cluster.way_back.enable import is_about_to_reboot
-from provd.cluster.way_back.last_check import require_watched
+from provd.cluster.way_back.last_check import ENABLED_AGAIN, require_watched
 from provd.cluster.way_back.old_system import System
 from provd.cluster.way_back.record import erased_guests, note_system, own_record, update
 from provd.domain.activity import Event, Level
@@ -41,7 +41,8 @@ def watching_old_system(step: Step) -> Step:
         if record is None and not context.must_leave:
             # Up to 0.8.0, nothing held the guests of the only node back.
             return await while_old_system_is_off(step).do(context)
-        watch = _watch_disabled if record is not None and record.is_disabled else _watch_api
+        was_disabled = record is not None and (record.is_disabled or record.was_seen_enabled)
+        watch = _watch_disabled if was_disabled else _watch_api
         try:
             async with trio.open_nursery() as nursery:
                 nursery.start_soon(watch, context)
@@ -100,7 +101,7 @@ async def _is_unused(context: Context, record: WayBack, system: System) -> bool:
     """Whether provd has verified that the system is unused. Raises `CannotInstall` if it is in use."""
     if not system.is_disabled:
         await note_system(context, system)
-        raise CannotInstall(f"Somebody has enabled the old system of {context.node} again.")
+        raise CannotInstall(ENABLED_AGAIN.format(context.node))
     if record.is_only_node:  # It has quorum, so its owner can start and create guests.
         try:
             await require_guests_off(context)

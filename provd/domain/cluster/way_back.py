@@ -51,6 +51,8 @@ class WayBack:
     """Whether provd has seen the old system disabled, and never otherwise since."""
     is_half_enabled: bool = False
     """Whether a part of it may be disabled, such as its HA services, although `is_disabled` is not set."""
+    was_seen_enabled: bool = False
+    """Whether provd has seen it enabled again after it was disabled. It may be in use then."""
     rebooted_at: datetime | None = None
     watched_at: datetime | None = None
     """Until when provd knows that no guest has run since its final backup."""

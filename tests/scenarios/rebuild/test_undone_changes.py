@@ -18,7 +18,7 @@ from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase
 from provd.cluster.connect.forget import not_undone
 from provd.domain.activity import Event
-from provd.domain.cluster.way_back import enable_command
+from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
 from provd.recovery.repair.old_systems import OLD_SYSTEMS
 from provd.store.monitoring import node_readings
 from scenarios.rebuild.failed_boots import HOST, NAME, STAGES, hanging, node_of
@@ -387,26 +387,40 @@ async def test_a_node_that_a_failed_repair_has_left_disabled_cannot_be_dismissed
             assert "provd host repair" in refusal["detail"]
 
 
-@pytest.mark.parametrize("is_paused", [False, True])
-async def test_no_votes_are_lowered_for_a_node_that_provd_has_seen_enabled(tmp_path, is_paused):
+async def pause(world, operation):
+    await world.stop()
+    with closing(sqlite3.connect(world.database)) as db, db:
+        db.execute("UPDATE operations SET paused = 'restored' WHERE id = ?", (operation["id"],))
+    await world.start()
+
+
+@pytest.mark.parametrize("after_pause", [None, "cancel", "resume"])
+async def test_no_votes_are_lowered_for_a_node_that_provd_has_seen_enabled(tmp_path, after_pause):
     """It may run guests with a quorum of its own, out of sight."""
     async with node_of(tmp_path, 2) as node:
         world = node.world
         rebuild = await hanging(node)
-        if is_paused:
-            await world.stop()
-            with closing(sqlite3.connect(world.database)) as db, db:
-                db.execute("UPDATE operations SET paused = 'restored' WHERE id = ?", (rebuild["id"],))
-            await world.start()
-        else:
-            await node.cancel(rebuild)
+        await (pause(world, rebuild) if after_pause else node.cancel(rebuild))
         await world.node_down("pve1")
         await reset(node)
         await node.type_at_console(enable_command(has_qdevice=False))
         await trio.sleep(3 * OLD_SYSTEMS.every.total_seconds())
         await world.power_off(node.machine)
         await world.node_up("pve1")
-        if is_paused:
-            await node.cancel(rebuild)
+        if after_pause:
+            (await world.client.post(f"/api/operations/{rebuild['id']}/{after_pause}")).raise_for_status()
         await trio.sleep(6 * OLD_SYSTEMS.every.total_seconds())
         assert not world.cluster.read().quorate
+
+
+async def test_a_resumed_rebuild_does_not_erase_an_only_node_that_is_in_use_again(tmp_path):
+    async with node_of(tmp_path, 1) as node:
+        world = node.world
+        await pause(world, rebuild := await hanging(node))
+        await reset(node)
+        await node.type_at_console(RELEASE_GUESTS)
+        await trio.sleep(3 * OLD_SYSTEMS.every.total_seconds())
+        (await world.client.post(f"/api/operations/{rebuild['id']}/resume")).raise_for_status()
+        over = await world.until_over(rebuild)
+        assert "Somebody has enabled the old system" in over["cause"]
+        assert node.machine.wipes() == node.before["erasures"]
