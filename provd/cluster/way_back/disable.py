@@ -1,5 +1,6 @@
 """Disables the old system of a node, and reboots it into PXE. The cluster still lists it."""
 
+from contextlib import suppress
 from functools import partial
 
 from provd.baremetal.pxe.start_machine import NetworkStart
@@ -9,12 +10,13 @@ from provd.cluster.leave.steps import RELEASE
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.quorum_guard import dependent_node
 from provd.cluster.way_back import old_system
+from provd.cluster.way_back.last_check import require_not_enabled
 from provd.cluster.way_back.old_system import System
 from provd.cluster.way_back.record import erased_guests, note_system, observe, own_record, save, update
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.way_back import console_advice
-from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
+from provd.domain.errors import CannotInstall, ClusterFailed, HostKeyMismatch, SshFailed
 from provd.domain.lifecycle import State
 from provd.operations.context import Context
 from provd.operations.step import Step
@@ -73,6 +75,7 @@ async def reboot(context: Context) -> None:
     try:
         system = System.parse(await context.ask(old_system.command()))
         await note_system(context, system)
+        require_not_enabled(context)
         await update(context, boot_id=system.boot_id, rebooted_at=now(), watched_at=now())
         await context.ask(pxe_reboot_command(context.host.mac))
     except ClusterFailed as exc:
@@ -93,6 +96,7 @@ async def _disable_and_reboot(context: Context) -> str:
         return ""
     if context.services.admin.key is not None and not departure.keep_entry and await must_reboot(context):
         await lock.acquire(context.operation)
+        await _require_unused(context)
         if await _disable(await context.with_password()):
             await reboot(context)
     await lock.release(context.operation)  # Others can change the cluster while this machine boots.
@@ -106,6 +110,15 @@ async def _disable_and_reboot(context: Context) -> str:
             advice=["Start its old system, and run `provd cluster check`. Then start again."],
         )
     return "postponed until it is offline"
+
+
+async def _require_unused(context: Context) -> None:
+    """Raise `CannotInstall` if this step is repeated, and somebody has enabled the system meanwhile."""
+    if (record := own_record(context)) is not None and record.is_disabled:
+        with suppress(HostKeyMismatch):
+            if (system := await old_system.probe(context.services.admin, context.node)) is not None:
+                await note_system(context, system)
+    require_not_enabled(context)
 
 
 async def _disable(context: Context) -> bool:
@@ -137,7 +150,6 @@ async def _disable(context: Context) -> bool:
         context,
         is_disabled=system.is_disabled,
         is_half_enabled=not system.is_disabled,
-        was_seen_enabled=False,
         config_version=system.config_version,
         key_digest=system.key_digest,
         host_digest=system.host_digest,

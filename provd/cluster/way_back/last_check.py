@@ -23,10 +23,15 @@ POLL_SECONDS = 2.0
 ENABLED_AGAIN = "Somebody has enabled the old system of {} again."
 
 
+def require_not_enabled(context: OperationContext) -> None:
+    """Raise `CannotInstall` if provd has seen the old system enabled after this rebuild had disabled it."""
+    if (record := own_record(context)) is not None and record.was_seen_enabled:
+        raise CannotInstall(ENABLED_AGAIN.format(context.node))
+
+
 def require_watched(context: OperationContext, record: WayBack | None) -> None:
     """Raise `CannotInstall` if the old system is in use, or a guest may have run since its final backup."""
-    if record is not None and record.was_seen_enabled:
-        raise CannotInstall(ENABLED_AGAIN.format(context.node))
+    require_not_enabled(context)
     if erased_guests(context) and not (
         record is not None and record.is_disabled and record.is_watched(now())
     ):

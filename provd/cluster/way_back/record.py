@@ -65,10 +65,19 @@ async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | 
     cluster = await admin.cluster(context.password, avoid=context.avoided_node)
     online = tuple(other.name for other in cluster.without_node(node).nodes if other.online)
     earlier = context.store.read(lambda db: way_back.of(db, context.host_id))
+    entry = cluster.node(node)
     if earlier is not None and not earlier.is_back:
+        if earlier.is_disabled and not is_only_node and entry is not None and entry.online:
+            earlier = evolve(earlier, is_disabled=False, is_half_enabled=True)
         obstacle = earlier.obstacle or "it was not back from an earlier rebuild"
-        return evolve(earlier, operation_id=context.operation.id, online=online, obstacle=obstacle)
-    if (entry := cluster.node(node)) is None or not (entry.online or await _runs_disabled(context)):
+        return evolve(
+            earlier,
+            operation_id=context.operation.id,
+            online=online,
+            obstacle=obstacle,
+            was_seen_enabled=False,
+        )
+    if entry is None or not (entry.online or await _runs_disabled(context)):
         return None
     record = WayBack(
         operation_id=context.operation.id,

@@ -17,6 +17,7 @@ from deploy.lab.machine.boot.firmware import NETWORK
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase
 from provd.cluster.connect.forget import not_undone
+from provd.cluster.way_back import disable
 from provd.domain.activity import Event
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
 from provd.recovery.repair.old_systems import OLD_SYSTEMS
@@ -424,3 +425,47 @@ async def test_a_resumed_rebuild_does_not_erase_an_only_node_that_is_in_use_agai
         over = await world.until_over(rebuild)
         assert "Somebody has enabled the old system" in over["cause"]
         assert node.machine.wipes() == node.before["erasures"]
+
+
+def stop_before_reboot(reached, *, patch):
+    reboot = disable.reboot
+
+    async def stop_once(context):
+        if not reached.exists():
+            reached.touch()
+            await trio.sleep_forever()
+        await reboot(context)
+
+    patch.setattr(disable, "reboot", stop_once)
+
+
+@pytest.mark.parametrize(("size", "line"), [(1, RELEASE_GUESTS), (3, enable_command(has_qdevice=False))])
+async def test_a_restarted_provd_does_not_reboot_a_node_that_is_enabled_again(
+    tmp_path, monkeypatch, size, line
+):
+    patch_daemons(monkeypatch, stop_before_reboot, reached := tmp_path / "reached")
+    async with node_of(tmp_path, size) as node:
+        rebuild = await node.rebuild("iso")
+        await until(reached.exists)
+        await node.world.kill()
+        await node.type_at_console(line)
+        boots = node.machine.boots
+        await node.world.start()
+        assert "Somebody has enabled the old system" in (await node.world.until_over(rebuild))["cause"]
+        assert node.machine.boots == boots
+
+
+async def test_the_next_rebuild_forgets_that_the_old_system_was_enabled(tmp_path):
+    async with node_of(tmp_path, 3) as node:
+        world = node.world
+        await pause(world, rebuild := await hanging(node))
+        await reset(node)
+        await node.type_at_console(enable_command(has_qdevice=False))
+        await trio.sleep(3 * OLD_SYSTEMS.every.total_seconds())
+        await world.power_off(node.machine)
+        await node.cancel(rebuild)
+        await world.until_over(rebuild)
+        again = await world.rebuild({"id": 1}, force=NAME)
+        await world.when(lambda: world.call("GET", HOST), lambda host: host["state"] == "pxe_ready")
+        world.power_on(node.machine)
+        await world.reported(again, Event("host.answer_sent"))
