@@ -255,7 +255,7 @@ class BlockedByChecks(Conflict):
         sentences = [str(self)]
         for check in () if channel is Channel.COMMAND else self.checks:
             if not any(check.advice in text for text in sentences):
-                before, message, after = sentences[0].partition(check.message)
+                before, message, after = sentences[0].partition(f"{check.name}: {check.message}")
                 sentences[0] = f"{before}{message} {check.advice}{after}"
         if channel is Channel.API and self.override:
             sentences.append(f"To override the checks instead, send `{self.override}`.")
