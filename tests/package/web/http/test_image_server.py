@@ -604,6 +604,8 @@ async def test_reports_the_progress(site: Site) -> None:
             await receive(stream, lambda seen: len(seen) > 1 << 20)
             with trio.fail_after(TIMEOUT):
                 await changed.wait()
+                while downloads.current()[0].sent <= 2 << 20:  # A thread sends bytes before they are counted.
+                    await downloads.change_signal.next().wait()
             [progress] = downloads.current()
         assert progress.total == BIG
         assert progress.name == "big"
