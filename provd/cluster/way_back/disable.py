@@ -21,6 +21,7 @@ from provd.domain.lifecycle import State
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.proxmox.commands.leave import pxe_reboot_command
+from provd.store import activity
 from provd.store.database import now
 
 
@@ -40,6 +41,7 @@ def console_advice_in(cluster: Cluster, node: str) -> str:
 
 async def hold_guests(context: Context) -> None:
     """Record the way back of the only node, and keep its next boots from starting guests."""
+    await require_unused(context)
     if own_record(context) is None:
         await context.app_state.change(partial(save, context, await observe(context, is_only_node=True)))
     await context.report(Event.REBUILD_WAY_BACK, console_advice(context.node, is_only_node=True))
@@ -50,7 +52,6 @@ async def hold_guests(context: Context) -> None:
         context,
         is_disabled=system.is_disabled,
         is_half_enabled=not system.is_disabled,
-        was_seen_enabled=False,
         boot_id=system.boot_id,
         host_digest=system.host_digest,
     )
@@ -96,10 +97,11 @@ async def _disable_and_reboot(context: Context) -> str:
         return ""
     if context.services.admin.key is not None and not departure.keep_entry and await must_reboot(context):
         await lock.acquire(context.operation)
-        await _require_unused(context)
+        await require_unused(context)
         if await _disable(await context.with_password()):
             await reboot(context)
     await lock.release(context.operation)  # Others can change the cluster while this machine boots.
+    require_not_enabled(context)
     record = own_record(context)
     if context.has_left or (record is not None and record.is_disabled):
         return ""
@@ -112,12 +114,18 @@ async def _disable_and_reboot(context: Context) -> str:
     return "postponed until it is offline"
 
 
-async def _require_unused(context: Context) -> None:
-    """Raise `CannotInstall` if this step is repeated, and somebody has enabled the system meanwhile."""
-    if (record := own_record(context)) is not None and record.is_disabled:
+async def require_unused(context: Context) -> None:
+    """Raise `CannotInstall` if a step is repeated, and somebody has enabled the old system meanwhile."""
+    record = own_record(context)
+    has_disabled = context.store.read(
+        lambda db: activity.has_in(db, context.operation.id, [Event.CLUSTER_SERVICES_DISABLED])
+    )
+    if record is not None and (record.is_disabled or has_disabled):
         with suppress(HostKeyMismatch):
             if (system := await old_system.probe(context.services.admin, context.node)) is not None:
                 await note_system(context, system)
+                if not system.needs_enabling:
+                    await update(context, was_seen_enabled=True)
     require_not_enabled(context)
 
 

@@ -67,7 +67,7 @@ async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | 
     earlier = context.store.read(lambda db: way_back.of(db, context.host_id))
     entry = cluster.node(node)
     if earlier is not None and not earlier.is_back:
-        if earlier.is_disabled and not is_only_node and entry is not None and entry.online:
+        if earlier.is_disabled and entry is not None and entry.online:
             earlier = evolve(earlier, is_disabled=False, is_half_enabled=True)
         obstacle = earlier.obstacle or "it was not back from an earlier rebuild"
         return evolve(

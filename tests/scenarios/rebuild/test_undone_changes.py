@@ -5,6 +5,7 @@ import re
 import sqlite3
 from contextlib import closing
 from functools import partial
+from pkgutil import resolve_name
 
 import pytest
 import trio
@@ -17,7 +18,6 @@ from deploy.lab.machine.boot.firmware import NETWORK
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase
 from provd.cluster.connect.forget import not_undone
-from provd.cluster.way_back import disable
 from provd.domain.activity import Event
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
 from provd.recovery.repair.old_systems import OLD_SYSTEMS
@@ -427,23 +427,31 @@ async def test_a_resumed_rebuild_does_not_erase_an_only_node_that_is_in_use_agai
         assert node.machine.wipes() == node.before["erasures"]
 
 
-def stop_before_reboot(reached, *, patch):
-    reboot = disable.reboot
+def stop_before(target, reached, *, patch):
+    original = resolve_name(target)
 
-    async def stop_once(context):
+    async def stop_once(*arguments, **keywords):
         if not reached.exists():
             reached.touch()
             await trio.sleep_forever()
-        await reboot(context)
+        return await original(*arguments, **keywords)
 
-    patch.setattr(disable, "reboot", stop_once)
+    patch.setattr(target, stop_once)
 
 
-@pytest.mark.parametrize(("size", "line"), [(1, RELEASE_GUESTS), (3, enable_command(has_qdevice=False))])
+@pytest.mark.parametrize(
+    ("size", "target"),
+    [
+        (1, "provd.cluster.way_back.disable.reboot"),
+        (3, "provd.cluster.way_back.disable.reboot"),
+        (3, "provd.cluster.leave.leave.stop_voting"),
+    ],
+)
 async def test_a_restarted_provd_does_not_reboot_a_node_that_is_enabled_again(
-    tmp_path, monkeypatch, size, line
+    tmp_path, monkeypatch, size, target
 ):
-    patch_daemons(monkeypatch, stop_before_reboot, reached := tmp_path / "reached")
+    patch_daemons(monkeypatch, stop_before, target, reached := tmp_path / "reached")
+    line = RELEASE_GUESTS if size == 1 else enable_command(has_qdevice=False)
     async with node_of(tmp_path, size) as node:
         rebuild = await node.rebuild("iso")
         await until(reached.exists)

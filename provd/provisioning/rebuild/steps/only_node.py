@@ -75,6 +75,7 @@ async def _reboot(context: Context) -> None:
     if not await still_runs() or not await disable.must_reboot(context):
         return
     await require_guests_off(context)
+    await disable.require_unused(context)
     await disable.reboot(context)
     if own_record(context) is not None:
         return
