@@ -311,13 +311,11 @@ class ManualInstallation(Rebuild):
 
 
 class Repair(Rebuild):
-    lacks = FOR_OLD_SYSTEM
+    lacks = FOR_OLD_SYSTEM | {"take_repository"}  # A rebuilt node keeps the repository of its old system.
 
     async def prepare(self):
         if not await self.unfinished():
-            for name in (
-                {step.name for step in REPAIRS} - FOR_OLD_SYSTEM - {"wait_for_quorum", "verify_member"}
-            ):
+            for name in {step.name for step in REPAIRS} - self.lacks - {"wait_for_quorum", "verify_member"}:
                 self.break_step(name, "incomplete")
             await self.rebuild()
             await self.wait()
