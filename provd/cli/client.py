@@ -5,7 +5,7 @@ import json
 import os
 import socket
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from difflib import get_close_matches
 from functools import cached_property
@@ -66,6 +66,7 @@ class Client:
         """Take the global options: `server` is a URL or a socket path, `config` the configuration file."""
         self._server = server
         self._config = config
+        self._hostnames: list[str] = []
 
     @classmethod
     def at(cls, url: str, token: str, certificate: str) -> "Client":
@@ -237,7 +238,8 @@ class Client:
         try:
             with self._http.request(method, target, **details) as response:
                 if response.status >= 400:
-                    raise error_of_response(response.status, response.content_type, response.read())
+                    body = response.read()
+                    raise error_of_response(response.status, response.content_type, body, self._hostnames)
                 yield response
         except TransportError as exc:
             raise Unreachable(f"provd at {self.place} does not respond: {exc}") from exc
@@ -252,6 +254,7 @@ class Client:
             page = self.get(path, returns=views.HostList)
             hosts += page["hosts"]
             path = page["next"]
+        self._hostnames = [host["hostname"] for host in hosts]
         return hosts
 
     def host(self, name: str) -> views.HostView:
@@ -286,8 +289,13 @@ def service_failure() -> str:
     return (is_mistake and properties.get("StatusText")) or "`systemctl status provd` shows why"
 
 
-def error_of_response(status: int, content_type: str, body: bytes) -> click.ClickException:
-    """Return the command error for an HTTP error response, usually a problem document (RFC 9457)."""
+def error_of_response(
+    status: int, content_type: str, body: bytes, hostnames: Collection[str] = ()
+) -> click.ClickException:
+    """Return the command error for an HTTP error response, usually a problem document (RFC 9457).
+
+    A message that begins with one of `hostnames` keeps its spelling.
+    """
     try:
         document = json.loads(body)
     except ValueError:
@@ -296,7 +304,7 @@ def error_of_response(status: int, content_type: str, body: bytes) -> click.Clic
         text = body.decode(errors="replace") if content_type.startswith("text/plain") else ""
         document = {"detail": one_line(text.rpartition("\n\n")[2], 300)}
     detail = document.get("detail") or document.get("title") or f"provd answered {status}"
-    detail = capitalized(detail)
+    detail = capitalized(detail, hostnames)
     if "checks" in document:
         return Blocked(detail, document["checks"])
     if status == 401:
@@ -304,7 +312,7 @@ def error_of_response(status: int, content_type: str, body: bytes) -> click.Clic
     if status in INVALID:
         return WrongUse(detail, document.get("errors", ()), document.get("field"))
     if "field" in document:
-        return Unanswered(detail, document["field"], capitalized(document.get("cause", detail)))
+        return Unanswered(detail, document["field"], capitalized(document.get("cause", detail), hostnames))
     return {404: NoSuchResource, 429: TooSoon}.get(status, Failed)(detail)
 
 

@@ -80,7 +80,8 @@ def disks(
         click.echo(f"{view['question']}.\nTo erase it too: {command}\nTo keep it, use --keep KEY.", err=True)
     elif view["question"]:
         command = f"provd operation disks {found['id']}{' --disk KEY' * view['count']}"
-        click.echo(f"{capitalized(view['question'])}. To select: {command}", err=True)
+        question = capitalized(view["question"], [found["hostname"]])
+        click.echo(f"{question}. To select: {command}", err=True)
 
 
 def contents(disk: views.InspectedDiskView) -> str:

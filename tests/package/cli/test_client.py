@@ -77,6 +77,17 @@ def test_shows_why_a_large_upload_was_refused_early(answering: Answering) -> Non
         client.append("/api/images/uploads/1", 0, bytes(32 << 20), returns=dict)
 
 
+def test_an_error_keeps_the_spelling_of_a_host(answering: Answering) -> None:
+    client, request = answering(
+        response(200, "application/json", '{"hosts": [{"hostname": "atlas"}], "next": null}')
+    )
+    client.hosts()
+    request.result()
+    answering(response(409, "application/problem+json", '{"detail": "atlas is busy"}'))
+    with pytest.raises(Failed, match=r"^atlas is busy"):
+        client.get("/api/status")
+
+
 def test_quotes_names_and_keeps_the_path_of_a_proxy(answering: Answering) -> None:
     client, request = answering(response(200, "application/json", "{}"))
     client.get("/api/images/a ü#", path="/a&b c", source=None)
