@@ -1,10 +1,9 @@
 """Disables the old system of a node, and reboots it into PXE. The cluster still lists it."""
 
-from contextlib import suppress
 from functools import partial
 
 from provd.baremetal.pxe.start_machine import NetworkStart
-from provd.cluster.final_backup.back_up import verify_final_backups
+from provd.cluster.final_backup.back_up import require_guests_off, verify_final_backups
 from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.leave.steps import RELEASE
 from provd.cluster.membership_lock import MembershipLock
@@ -16,12 +15,11 @@ from provd.cluster.way_back.record import erased_guests, note_system, observe, o
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.way_back import console_advice
-from provd.domain.errors import CannotInstall, ClusterFailed, HostKeyMismatch, SshFailed
+from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
 from provd.domain.lifecycle import State
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.proxmox.commands.leave import pxe_reboot_command
-from provd.store import activity
 from provd.store.database import now
 
 
@@ -41,9 +39,10 @@ def console_advice_in(cluster: Cluster, node: str) -> str:
 
 async def hold_guests(context: Context) -> None:
     """Record the way back of the only node, and keep its next boots from starting guests."""
-    await require_unused(context)
     if own_record(context) is None:
         await context.app_state.change(partial(save, context, await observe(context, is_only_node=True)))
+    else:
+        await require_unused(context)
     await context.report(Event.REBUILD_WAY_BACK, console_advice(context.node, is_only_node=True))
     await context.ask(old_system.command())  # If the login fails, nothing can be held.
     await update(context, is_half_enabled=True)
@@ -74,9 +73,7 @@ async def reboot(context: Context) -> None:
     """Select PXE boot for the next start, and reboot the old system. If that fails, ask the owner to."""
     await context.services[NetworkStart].select_network_boot(context.host)
     try:
-        system = System.parse(await context.ask(old_system.command()))
-        await note_system(context, system)
-        require_not_enabled(context)
+        system = await require_unused(context)
         await update(context, boot_id=system.boot_id, rebooted_at=now(), watched_at=now())
         await context.ask(pxe_reboot_command(context.host.mac))
     except ClusterFailed as exc:
@@ -97,7 +94,7 @@ async def _disable_and_reboot(context: Context) -> str:
         return ""
     if context.services.admin.key is not None and not departure.keep_entry and await must_reboot(context):
         await lock.acquire(context.operation)
-        await require_unused(context)
+        require_not_enabled(context)
         if await _disable(await context.with_password()):
             await reboot(context)
     await lock.release(context.operation)  # Others can change the cluster while this machine boots.
@@ -114,19 +111,17 @@ async def _disable_and_reboot(context: Context) -> str:
     return "postponed until it is offline"
 
 
-async def require_unused(context: Context) -> None:
-    """Raise `CannotInstall` if a step is repeated, and somebody has enabled the old system meanwhile."""
-    record = own_record(context)
-    has_disabled = context.store.read(
-        lambda db: activity.has_in(db, context.operation.id, [Event.CLUSTER_SERVICES_DISABLED])
-    )
-    if record is not None and (record.is_disabled or has_disabled):
-        with suppress(HostKeyMismatch):
-            if (system := await old_system.probe(context.services.admin, context.node)) is not None:
-                await note_system(context, system)
-                if not system.needs_enabling:
-                    await update(context, was_seen_enabled=True)
+async def require_unused(context: Context) -> System:
+    """Read the old system. Raises `CannotInstall` if somebody has enabled it again, and `ClusterFailed`.
+
+    Call it only once this rebuild may have disabled the system: an earlier one leaves the same marks.
+    """
+    system = System.parse(await context.ask(old_system.command()))
+    await note_system(context, system)
+    if system.is_enabled_by_hand and own_record(context) is not None:
+        await update(context, was_seen_enabled=True)
     require_not_enabled(context)
+    return system
 
 
 async def _disable(context: Context) -> bool:
@@ -137,14 +132,23 @@ async def _disable(context: Context) -> bool:
     if (entry := cluster.node(node)) is None:  # Up to 0.8.0, this step removed the node before the reboot.
         await leave.leave_when_offline(context)
         return True
-    if own_record(context) is None:
+    is_repeated = own_record(context) is not None
+    if not is_repeated:
         await context.app_state.change(partial(save, context, await observe(context)))
-    if erased_guests(context):
+
+    async def after_login() -> None:
+        if is_repeated:  # Disabling it again would hide that somebody has enabled it.
+            await require_unused(context)
+        await update(context, is_half_enabled=True)
+
+    if context.safeguards.no_guests and context.safeguards.stayed is not None:
+        await require_guests_off(context)
+    elif erased_guests(context):
         await verify_final_backups(context, opens_backups=False)
     if own_record(context) is not None:
         await context.report(Event.REBUILD_WAY_BACK, console_advice_in(cluster, node))
     try:
-        await leave.take_offline(context, after_login=partial(update, context, is_half_enabled=True))
+        await leave.take_offline(context, after_login)
     except SshFailed as exc:
         message = f"provd cannot disable the cluster services of {node}: {exc}"
         if entry.online and dependent_node(cluster, node, entry.votes):  # Its reboot would take the quorum.
@@ -153,7 +157,7 @@ async def _disable(context: Context) -> bool:
         return False
     if erased_guests(context):  # Only now can no guest start any more.
         await verify_final_backups(context, opens_backups=False)
-    system = System.parse(await context.ask(old_system.command()))
+    system = await require_unused(context)
     await update(
         context,
         is_disabled=system.is_disabled,

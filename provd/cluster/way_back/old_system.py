@@ -26,6 +26,8 @@ class System:
     """Whether its corosync is off and has no key, or it starts no guest by itself."""
     needs_enabling: bool
     """Whether it is disabled, or only its corosync runs again, after an interrupted `meet_nodes.sh`."""
+    is_enabled_by_hand: bool
+    """Whether a rebuild has disabled it, and somebody other than provd has enabled it since."""
     config_version: str
     key_digest: str
     host_digest: str
@@ -38,10 +40,12 @@ class System:
     def parse(cls, done: Completed) -> "System":
         """Read the output of `command`. Raises `ClusterFailed`."""
         facts = named_facts(done)
+        needs_enabling = bool(facts["disabled"] or facts["unfinished"])
         return cls(
             boot_id="".join(facts["boot"]),
             is_disabled=bool(facts["disabled"]),
-            needs_enabling=bool(facts["disabled"] or facts["unfinished"]),
+            needs_enabling=needs_enabling,
+            is_enabled_by_hand=bool(facts["marked"]) and not needs_enabling,
             config_version="".join(facts["version"]),
             key_digest="".join(facts["key"]),
             host_digest="".join(facts["host"]),

@@ -159,7 +159,7 @@ async def _keep_quorum(context: Context, record: WayBack) -> bool:
     except ClusterFailed:
         return False  # A cluster that does not answer has its own alert.
     if (entry := cluster.node(record.node)) is not None and entry.online:
-        if record.is_disabled:
+        if record.is_disabled and not cluster.is_frozen:
             await update(context, is_disabled=False, is_half_enabled=True, was_seen_enabled=True)
         return True
     if entry is None and cluster.quorate and not cluster.is_standalone:

@@ -5,7 +5,6 @@ import re
 import sqlite3
 from contextlib import closing
 from functools import partial
-from pkgutil import resolve_name
 
 import pytest
 import trio
@@ -21,6 +20,7 @@ from provd.cluster.connect.forget import not_undone
 from provd.domain.activity import Event
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
 from provd.recovery.repair.old_systems import OLD_SYSTEMS
+from provd.store.cluster import way_back
 from provd.store.monitoring import node_readings
 from scenarios.rebuild.failed_boots import HOST, NAME, STAGES, hanging, node_of
 from scenarios.recovery.following_advice import follow, until
@@ -414,6 +414,23 @@ async def test_no_votes_are_lowered_for_a_node_that_provd_has_seen_enabled(tmp_p
         assert not world.cluster.read().quorate
 
 
+async def test_a_frozen_list_of_nodes_shows_no_enabled_system(tmp_path):
+    """A node whose corosync has stopped keeps its last list, and answers if no node has quorum."""
+    async with node_of(tmp_path, 3) as node:
+        world = node.world
+        await pause(world, await hanging(node))
+        with world.cluster.edit() as state:
+            for name in ("pve1", "pve2"):
+                state.stop_corosync(name)
+                state.faults.frozen_lists[name] = list(state.nodes)
+        await trio.sleep(3 * OLD_SYSTEMS.every.total_seconds())
+        with closing(sqlite3.connect(world.database)) as db:
+            db.row_factory = sqlite3.Row
+            record = way_back.of(db, 1)
+        assert record.is_disabled
+        assert not record.was_seen_enabled
+
+
 async def test_a_resumed_rebuild_does_not_erase_an_only_node_that_is_in_use_again(tmp_path):
     async with node_of(tmp_path, 1) as node:
         world = node.world
@@ -425,42 +442,6 @@ async def test_a_resumed_rebuild_does_not_erase_an_only_node_that_is_in_use_agai
         over = await world.until_over(rebuild)
         assert "Somebody has enabled the old system" in over["cause"]
         assert node.machine.wipes() == node.before["erasures"]
-
-
-def stop_before(target, reached, *, patch):
-    original = resolve_name(target)
-
-    async def stop_once(*arguments, **keywords):
-        if not reached.exists():
-            reached.touch()
-            await trio.sleep_forever()
-        return await original(*arguments, **keywords)
-
-    patch.setattr(target, stop_once)
-
-
-@pytest.mark.parametrize(
-    ("size", "target"),
-    [
-        (1, "provd.cluster.way_back.disable.reboot"),
-        (3, "provd.cluster.way_back.disable.reboot"),
-        (3, "provd.cluster.leave.leave.stop_voting"),
-    ],
-)
-async def test_a_restarted_provd_does_not_reboot_a_node_that_is_enabled_again(
-    tmp_path, monkeypatch, size, target
-):
-    patch_daemons(monkeypatch, stop_before, target, reached := tmp_path / "reached")
-    line = RELEASE_GUESTS if size == 1 else enable_command(has_qdevice=False)
-    async with node_of(tmp_path, size) as node:
-        rebuild = await node.rebuild("iso")
-        await until(reached.exists)
-        await node.world.kill()
-        await node.type_at_console(line)
-        boots = node.machine.boots
-        await node.world.start()
-        assert "Somebody has enabled the old system" in (await node.world.until_over(rebuild))["cause"]
-        assert node.machine.boots == boots
 
 
 async def test_the_next_rebuild_forgets_that_the_old_system_was_enabled(tmp_path):

@@ -4,6 +4,7 @@ It has no cluster to leave, and `cluster/last_node` brings it back.
 """
 
 from collections.abc import Iterator
+from contextlib import suppress
 
 import trio
 from attrs import evolve
@@ -14,7 +15,7 @@ from provd.cluster.last_node.steps import WATCH_SECONDS, old_system_runs
 from provd.cluster.ok_to_stop.gate import SAVE_CLUSTER, Gate
 from provd.cluster.way_back import disable, enable
 from provd.cluster.way_back.record import own_record
-from provd.domain.errors import CannotInstall, DeadlinePassed
+from provd.domain.errors import CannotInstall, ClusterFailed, DeadlinePassed
 from provd.domain.lifecycle import ANSWERED, State
 from provd.domain.operations import Stage
 from provd.domain.recovery.last_node import Revival
@@ -75,7 +76,8 @@ async def _reboot(context: Context) -> None:
     if not await still_runs() or not await disable.must_reboot(context):
         return
     await require_guests_off(context)
-    await disable.require_unused(context)
+    with suppress(ClusterFailed):  # Then `reboot` asks the owner.
+        await disable.require_unused(context)
     await disable.reboot(context)
     if own_record(context) is not None:
         return

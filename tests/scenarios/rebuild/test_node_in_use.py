@@ -1,0 +1,133 @@
+"""A rebuild does not go on with a node that its owner uses again after the last checks."""
+
+from pkgutil import resolve_name
+
+import pytest
+import trio
+
+from deploy.lab.machine.faults import Faults
+from provd.cluster.way_back import old_system
+from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
+from provd.proxmox.commands.leave import disarm_command
+from scenarios.rebuild.failed_boots import NAME, node_of
+from scenarios.recovery.following_advice import until
+from support.daemon.world import patch_daemons
+
+pytestmark = pytest.mark.simulated
+
+DISABLE = "provd.cluster.leave.leave._disable_services"
+STOP_VOTING = "provd.cluster.leave.leave.stop_voting"
+REBOOT = "provd.cluster.way_back.disable.reboot"
+ENABLE = enable_command(has_qdevice=False)
+
+
+def stop_before(target, directory, *, patch):
+    """Make the first call of `target` wait until the file `go` exists."""
+    original = resolve_name(target)
+
+    async def stop_once(*arguments, **keywords):
+        if not (directory / "reached").exists():
+            (directory / "reached").touch()
+            while not (directory / "go").exists():
+                await trio.sleep(0.5)
+        return await original(*arguments, **keywords)
+
+    patch.setattr(target, stop_once)
+
+
+def stop_before_logging(directory, *, patch):
+    """Stop when the node is disabled, but provd has no record of that."""
+
+    async def disable(context, session):
+        await session.run(disarm_command())
+        (directory / "reached").touch()
+        await trio.sleep_forever()
+
+    if not (directory / "reached").exists():
+        patch.setattr(DISABLE, disable)
+
+
+def stop_and_miss_probes(target, directory, *, patch):
+    """After the restart, the node is too slow for each probe, but not for other commands."""
+    if (directory / "reached").exists():
+        patch.setattr(old_system, "PROBE_SECONDS", 0)
+    stop_before(target, directory, patch=patch)
+
+
+async def stopped_rebuild(node, directory):
+    rebuild = await node.rebuild("iso")
+    node.machine.faults = Faults()
+    await until((directory / "reached").exists)
+    return rebuild
+
+
+async def assert_spared(node, rebuild, cause, boots):
+    assert cause in (await node.world.until_over(rebuild))["cause"]
+    assert node.machine.boots == boots
+    assert node.machine.wipes() == node.before["erasures"]
+
+
+@pytest.mark.parametrize(
+    ("size", "stop"),
+    [
+        (1, (stop_before, REBOOT)),
+        (3, (stop_before, REBOOT)),
+        (3, (stop_before, STOP_VOTING)),
+        (3, (stop_and_miss_probes, STOP_VOTING)),
+        (3, (stop_before_logging,)),
+    ],
+)
+async def test_a_restarted_provd_does_not_reboot_a_node_that_is_enabled_again(
+    tmp_path, monkeypatch, size, stop
+):
+    patch_daemons(monkeypatch, *stop, tmp_path)
+    async with node_of(tmp_path, size) as node:
+        rebuild = await stopped_rebuild(node, tmp_path)
+        await node.world.kill()
+        await node.type_at_console(RELEASE_GUESTS if size == 1 else ENABLE)
+        boots = node.machine.boots
+        await node.world.start()
+        await assert_spared(node, rebuild, "Somebody has enabled the old system", boots)
+
+
+@pytest.mark.parametrize("size", [2, 3])
+async def test_a_node_that_is_enabled_while_provd_disables_it_is_not_rebooted(tmp_path, monkeypatch, size):
+    patch_daemons(monkeypatch, stop_before, STOP_VOTING, tmp_path)
+    async with node_of(tmp_path, size) as node:
+        rebuild = await stopped_rebuild(node, tmp_path)
+        await node.type_at_console(ENABLE)
+        boots = node.machine.boots
+        (tmp_path / "go").touch()
+        await assert_spared(node, rebuild, "Somebody has enabled the old system", boots)
+        assert list(await node.unfinished()) == ["return_guests"]
+        await node.repair()
+        await node.assert_unchanged()
+
+
+async def test_a_restarted_provd_does_not_reboot_a_node_that_has_got_a_guest(tmp_path, monkeypatch):
+    patch_daemons(monkeypatch, stop_before, DISABLE, tmp_path)
+    async with node_of(tmp_path, 3) as node:
+        rebuild = await stopped_rebuild(node, tmp_path)
+        await node.world.kill()
+        with node.world.cluster.edit() as state:
+            [guest] = [guest for guest in state.guests if guest.vmid == 100]
+            guest.node = NAME
+        boots = node.machine.boots
+        await node.world.start()
+        await assert_spared(node, rebuild, "VM 100", boots)
+        await node.repair()
+        await node.assert_unchanged()
+
+
+async def test_a_node_that_was_enabled_by_hand_can_be_rebuilt(tmp_path, monkeypatch):
+    patch_daemons(monkeypatch, stop_before, REBOOT, tmp_path)
+    async with node_of(tmp_path, 3) as node:
+        world = node.world
+        rebuild = await stopped_rebuild(node, tmp_path)
+        await world.kill()
+        await node.type_at_console(ENABLE)
+        await world.start()
+        await world.until_over(rebuild)
+        again = await node.rebuild("iso")
+        node.machine.faults = Faults()
+        assert (await world.until_over(again))["outcome"] == "done"
