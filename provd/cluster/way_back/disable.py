@@ -41,11 +41,9 @@ async def hold_guests(context: Context) -> None:
     """Record the way back of the only node, and keep its next boots from starting guests."""
     if own_record(context) is None:
         await context.app_state.change(partial(save, context, await observe(context, is_only_node=True)))
-    else:
-        await require_unused(context)
     await context.report(Event.REBUILD_WAY_BACK, console_advice(context.node, is_only_node=True))
     await context.ask(old_system.command())  # If the login fails, nothing can be held.
-    await update(context, is_half_enabled=True)
+    await _begin_disabling(context)
     system = System.parse(await context.ask(old_system.command("hold")))
     await update(
         context,
@@ -72,9 +70,10 @@ async def must_reboot(context: Context) -> bool:
 async def reboot(context: Context) -> None:
     """Select PXE boot for the next start, and reboot the old system. If that fails, ask the owner to."""
     await context.services[NetworkStart].select_network_boot(context.host)
-    try:
+    if own_record(context) is not None:
         system = await require_unused(context)
         await update(context, boot_id=system.boot_id, rebooted_at=now(), watched_at=now())
+    try:
         await context.ask(pxe_reboot_command(context.host.mac))
     except ClusterFailed as exc:
         message = f"provd could not reboot {context.node} ({exc}). Do that by hand, and choose PXE boot"
@@ -112,16 +111,29 @@ async def _disable_and_reboot(context: Context) -> str:
 
 
 async def require_unused(context: Context) -> System:
-    """Read the old system. Raises `CannotInstall` if somebody has enabled it again, and `ClusterFailed`.
+    """Read the old system. Raises `CannotInstall` if somebody has enabled it again, or that is unknown.
 
-    Call it only once this rebuild may have disabled the system: an earlier one leaves the same marks.
+    Call it only once this rebuild has begun to disable the system: an earlier one leaves the same marks.
     """
-    system = System.parse(await context.ask(old_system.command()))
+    try:
+        system = System.parse(await context.ask(old_system.command()))
+    except ClusterFailed as exc:
+        raise CannotInstall(
+            f"provd could not check whether {context.node} is in use again: {exc}",
+            advice=["Run `provd cluster check`, and start again."],
+        ) from exc
     await note_system(context, system)
     if system.is_enabled_by_hand and own_record(context) is not None:
         await update(context, was_seen_enabled=True)
     require_not_enabled(context)
     return system
+
+
+async def _begin_disabling(context: Context) -> None:
+    """Record that the old system may be disabled from now on. Raises `CannotInstall` if it is in use."""
+    if (record := own_record(context)) is not None and not record.is_untouched:
+        await require_unused(context)  # Disabling it again would hide that somebody has enabled it.
+    await update(context, is_untouched=False, is_half_enabled=True)
 
 
 async def _disable(context: Context) -> bool:
@@ -132,15 +144,8 @@ async def _disable(context: Context) -> bool:
     if (entry := cluster.node(node)) is None:  # Up to 0.8.0, this step removed the node before the reboot.
         await leave.leave_when_offline(context)
         return True
-    is_repeated = own_record(context) is not None
-    if not is_repeated:
+    if own_record(context) is None:
         await context.app_state.change(partial(save, context, await observe(context)))
-
-    async def after_login() -> None:
-        if is_repeated:  # Disabling it again would hide that somebody has enabled it.
-            await require_unused(context)
-        await update(context, is_half_enabled=True)
-
     if context.safeguards.no_guests and context.safeguards.stayed is not None:
         await require_guests_off(context)
     elif erased_guests(context):
@@ -148,7 +153,7 @@ async def _disable(context: Context) -> bool:
     if own_record(context) is not None:
         await context.report(Event.REBUILD_WAY_BACK, console_advice_in(cluster, node))
     try:
-        await leave.take_offline(context, after_login)
+        await leave.take_offline(context, after_login=partial(_begin_disabling, context))
     except SshFailed as exc:
         message = f"provd cannot disable the cluster services of {node}: {exc}"
         if entry.online and dependent_node(cluster, node, entry.votes):  # Its reboot would take the quorum.

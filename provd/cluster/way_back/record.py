@@ -75,6 +75,7 @@ async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | 
             operation_id=context.operation.id,
             online=online,
             obstacle=obstacle,
+            is_untouched=True,
             was_seen_enabled=False,
         )
     if entry is None or not (entry.online or await _runs_disabled(context)):
@@ -85,6 +86,7 @@ async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | 
         is_only_node=is_only_node,
         has_qdevice=bool(cluster.qdevice_votes),
         online=online,
+        is_untouched=True,
     )
     with suppress(ClusterFailed):  # The operator may have overridden that they cannot be read.
         guests = await admin.guests(context.password, avoid=context.avoided_node)

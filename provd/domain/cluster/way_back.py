@@ -47,6 +47,8 @@ class WayBack:
     config_version: str = ""
     key_digest: str = ""
     host_digest: str = ""
+    is_untouched: bool = False
+    """Whether this rebuild has not begun to disable the old system."""
     is_disabled: bool = False
     """Whether provd has seen the old system disabled, and never otherwise since."""
     is_half_enabled: bool = False

@@ -9,6 +9,7 @@ from deploy.lab.machine.faults import Faults
 from provd.cluster.way_back import old_system
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
 from provd.proxmox.commands.leave import disarm_command
+from provd.proxmox.ssh.shell import shell
 from scenarios.rebuild.failed_boots import NAME, node_of
 from scenarios.recovery.following_advice import until
 from support.daemon.world import patch_daemons
@@ -119,15 +120,34 @@ async def test_a_restarted_provd_does_not_reboot_a_node_that_has_got_a_guest(tmp
         await node.assert_unchanged()
 
 
-async def test_a_node_that_was_enabled_by_hand_can_be_rebuilt(tmp_path, monkeypatch):
-    patch_daemons(monkeypatch, stop_before, REBOOT, tmp_path)
-    async with node_of(tmp_path, 3) as node:
-        world = node.world
-        rebuild = await stopped_rebuild(node, tmp_path)
-        await world.kill()
-        await node.type_at_console(ENABLE)
-        await world.start()
-        await world.until_over(rebuild)
-        again = await node.rebuild("iso")
+@pytest.mark.parametrize(
+    ("size", "mark"),
+    [
+        (1, "var/lib/provd-holds-guests"),
+        (3, "var/lib/provd-holds-guests"),
+        (3, "etc/corosync/authkey.units-of-provd"),
+    ],
+)
+async def test_a_node_that_was_enabled_by_hand_after_an_earlier_rebuild_is_rebuilt(tmp_path, size, mark):
+    async with node_of(tmp_path, size) as node:
+        (node.machine.root / mark).touch()
+        rebuild = await node.rebuild("iso")
         node.machine.faults = Faults()
-        assert (await world.until_over(again))["outcome"] == "done"
+        assert (await node.world.until_over(rebuild))["outcome"] == "done"
+
+
+def stop_and_fail_to_read(target, directory, *, patch):
+    if (directory / "reached").exists():
+        patch.setattr(old_system, "command", lambda *_: shell("echo Input/output error >&2; exit 1"))
+    stop_before(target, directory, patch=patch)
+
+
+@pytest.mark.parametrize("size", [1, 3])
+async def test_a_node_that_may_be_in_use_is_not_offered_the_installer(tmp_path, monkeypatch, size):
+    patch_daemons(monkeypatch, stop_and_fail_to_read, REBOOT, tmp_path)
+    async with node_of(tmp_path, size) as node:
+        rebuild = await stopped_rebuild(node, tmp_path)
+        await node.world.kill()
+        boots = node.machine.boots
+        await node.world.start()
+        await assert_spared(node, rebuild, "could not check whether pve3 is in use again", boots)

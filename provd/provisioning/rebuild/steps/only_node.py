@@ -4,7 +4,6 @@ It has no cluster to leave, and `cluster/last_node` brings it back.
 """
 
 from collections.abc import Iterator
-from contextlib import suppress
 
 import trio
 from attrs import evolve
@@ -15,7 +14,7 @@ from provd.cluster.last_node.steps import WATCH_SECONDS, old_system_runs
 from provd.cluster.ok_to_stop.gate import SAVE_CLUSTER, Gate
 from provd.cluster.way_back import disable, enable
 from provd.cluster.way_back.record import own_record
-from provd.domain.errors import CannotInstall, ClusterFailed, DeadlinePassed
+from provd.domain.errors import CannotInstall, DeadlinePassed
 from provd.domain.lifecycle import ANSWERED, State
 from provd.domain.operations import Stage
 from provd.domain.recovery.last_node import Revival
@@ -76,10 +75,11 @@ async def _reboot(context: Context) -> None:
     if not await still_runs() or not await disable.must_reboot(context):
         return
     await require_guests_off(context)
-    with suppress(ClusterFailed):  # Then `reboot` asks the owner.
-        await disable.require_unused(context)
+    has_way_back = own_record(context) is not None
+    if has_way_back:
+        await disable.require_unused(context)  # Before PXE boot is selected.
     await disable.reboot(context)
-    if own_record(context) is not None:
+    if has_way_back:
         return
     # A rebuild that 0.8.0 has released would take an answer of the old system for a failed boot.
     with trio.move_on_after(OFF_SECONDS):
