@@ -129,9 +129,14 @@ async def require_unused(context: Context) -> System:
     return system
 
 
+def _is_repeated(context: Context) -> bool:
+    """Whether this rebuild has begun to disable the old system before."""
+    return (record := own_record(context)) is not None and not record.is_untouched
+
+
 async def _begin_disabling(context: Context) -> None:
     """Record that the old system may be disabled from now on. Raises `CannotInstall` if it is in use."""
-    if (record := own_record(context)) is not None and not record.is_untouched:
+    if _is_repeated(context):
         await require_unused(context)  # Disabling it again would hide that somebody has enabled it.
     await update(context, is_untouched=False, is_half_enabled=True)
 
@@ -146,6 +151,8 @@ async def _disable(context: Context) -> bool:
         return True
     if own_record(context) is None:
         await context.app_state.change(partial(save, context, await observe(context)))
+    if entry.online and _is_repeated(context):  # A failed login below leaves the host armed.
+        await require_unused(context)
     if context.safeguards.no_guests and context.safeguards.stayed is not None:
         await require_guests_off(context)
     elif erased_guests(context):

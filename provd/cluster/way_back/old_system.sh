@@ -23,7 +23,7 @@ echo "host $(cat "$r"/etc/ssh/ssh_host_*.pub 2>/dev/null | sha256sum)"
 [ ! -e "$drop_in" ] || echo disabled
 [ ! -e "$key.disarmed-by-provd" ] || echo unfinished
 # provd removes these files when it enables the system. The commands for the console leave them.
-if [ -e "$r$notice" ] || [ -e "$key.units-of-provd" ]; then echo marked; fi
+if [ -e "$r$notice" ] || { [ -e "$key" ] && [ -e "$key.units-of-provd" ]; }; then echo marked; fi
 if [ ! -e "$key" ] && [ -e "$key.disarmed-by-provd" ]; then
     key="$key.disarmed-by-provd"
     systemctl -q is-active corosync || echo disabled

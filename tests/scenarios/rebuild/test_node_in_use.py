@@ -10,6 +10,7 @@ from provd.cluster.way_back import old_system
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
 from provd.proxmox.commands.leave import disarm_command
 from provd.proxmox.ssh.shell import shell
+from scenarios.cluster.clusters import cluster_with
 from scenarios.rebuild.failed_boots import NAME, node_of
 from scenarios.recovery.following_advice import until
 from support.daemon.world import patch_daemons
@@ -55,6 +56,13 @@ def stop_and_miss_probes(target, directory, *, patch):
     stop_before(target, directory, patch=patch)
 
 
+def stop_and_miss_login(target, directory, *, patch):
+    """After the restart, the node is too slow for the login that disables it."""
+    if (directory / "reached").exists():
+        patch.setattr("provd.cluster.leave.leave.CONNECT_SECONDS", 0)
+    stop_before(target, directory, patch=patch)
+
+
 async def stopped_rebuild(node, directory):
     rebuild = await node.rebuild("iso")
     node.machine.faults = Faults()
@@ -86,6 +94,18 @@ async def test_a_restarted_provd_does_not_reboot_a_node_that_is_enabled_again(
         rebuild = await stopped_rebuild(node, tmp_path)
         await node.world.kill()
         await node.type_at_console(RELEASE_GUESTS if size == 1 else ENABLE)
+        boots = node.machine.boots
+        await node.world.start()
+        await assert_spared(node, rebuild, "Somebody has enabled the old system", boots)
+
+
+async def test_a_failed_login_does_not_leave_an_enabled_node_armed(tmp_path, monkeypatch):
+    patch_daemons(monkeypatch, stop_and_miss_login, STOP_VOTING, tmp_path)
+    async with node_of(tmp_path, 3) as node:
+        rebuild = await node.world.rebuild({"id": 1}, force=NAME)
+        await until((tmp_path / "reached").exists)
+        await node.world.kill()
+        await node.type_at_console(ENABLE)
         boots = node.machine.boots
         await node.world.start()
         await assert_spared(node, rebuild, "Somebody has enabled the old system", boots)
@@ -151,3 +171,9 @@ async def test_a_node_that_may_be_in_use_is_not_offered_the_installer(tmp_path, 
         boots = node.machine.boots
         await node.world.start()
         await assert_spared(node, rebuild, "could not check whether pve3 is in use again", boots)
+
+
+async def test_a_node_without_a_corosync_key_does_not_count_as_enabled(tmp_path):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], _):
+        (machine.root / "etc/corosync/authkey").unlink()
+        assert (await world.until_over(await world.rebuild({"id": 1})))["outcome"] == "done"
