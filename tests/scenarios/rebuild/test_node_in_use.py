@@ -5,14 +5,16 @@ from pkgutil import resolve_name
 import pytest
 import trio
 
+from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.faults import Faults
 from provd.cluster.way_back import old_system
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
 from provd.proxmox.commands.leave import disarm_command
 from provd.proxmox.ssh.shell import shell
 from scenarios.cluster.clusters import cluster_with
-from scenarios.rebuild.failed_boots import NAME, node_of
+from scenarios.rebuild.failed_boots import NAME, VOLUME, node_of
 from scenarios.recovery.following_advice import until
+from support.daemon.command import provd
 from support.daemon.world import patch_daemons
 
 pytestmark = pytest.mark.simulated
@@ -157,8 +159,15 @@ async def test_a_node_that_was_enabled_by_hand_after_an_earlier_rebuild_is_rebui
 
 
 def stop_and_fail_to_read(target, directory, *, patch):
+    """After the restart, the node cannot be read until the file `mended` exists."""
+    command = old_system.command
+
+    def failing(*verb):
+        is_mended = (directory / "mended").exists()
+        return command(*verb) if is_mended else shell("echo Input/output error >&2; exit 1")
+
     if (directory / "reached").exists():
-        patch.setattr(old_system, "command", lambda *_: shell("echo Input/output error >&2; exit 1"))
+        patch.setattr(old_system, "command", failing)
     stop_before(target, directory, patch=patch)
 
 
@@ -171,6 +180,15 @@ async def test_a_node_that_may_be_in_use_is_not_offered_the_installer(tmp_path, 
         boots = node.machine.boots
         await node.world.start()
         await assert_spared(node, rebuild, "could not check whether pve3 is in use again", boots)
+        assert "as soon as that system answers" in (await node.world.until_over(rebuild))["detail"]
+        (tmp_path / "mended").touch()
+        await node.until_repaired()
+        checked = await provd("cluster", "check", config=node.world.lab.configuration)
+        assert NAME in checked.out, checked.err
+        again = await node.rebuild("iso")
+        node.machine.faults = Faults()
+        assert (await node.world.until_over(again))["outcome"] == "done"
+        assert contents.read(node.world.cluster.read(), NAME, VOLUME) == node.before["data"]
 
 
 async def test_a_node_without_a_corosync_key_does_not_count_as_enabled(tmp_path):
