@@ -63,7 +63,7 @@ def nas(tmp_path):
 
 
 @pytest.mark.parametrize("modified", [BEGUN + 60, BEGUN + HOUR], ids=["written", "copied"])
-@pytest.mark.parametrize("name", [NAME, "vzdump-qemu-100-it's $(mine)"])
+@pytest.mark.parametrize("name", [NAME, "vzdump-qemu-100-it's $(mine)"], ids=["dated", "renamed"])
 async def test_a_vm_has_the_time_in_its_header(nas, name, modified):
     nas.add(f"{name}.vma", vma(BEGUN), modified)
     nas.add(f"{name}.vma.gz", gzip.compress(vma(BEGUN)), modified)
