@@ -19,7 +19,6 @@ from provd.cli import views
 from provd.cli.errors import (
     Blocked,
     Failed,
-    NoSuchResource,
     NotAccepted,
     TooSoon,
     Unanswered,
@@ -50,7 +49,7 @@ DEFAULT_STATE = Path("/var/lib/provd")
 
 
 def chosen_fields(options: Mapping[str, Any]) -> Json:
-    """Return the options that are set, for a request. An older daemon refuses unknown fields."""
+    """Return the options that are set, for a request. The daemon has the defaults of the others."""
     return {name: value for name, value in options.items() if value}
 
 
@@ -313,7 +312,7 @@ def error_of_response(
         return WrongUse(detail, document.get("errors", ()), document.get("field"))
     if "field" in document:
         return Unanswered(detail, document["field"], capitalized(document.get("cause", detail), hostnames))
-    return {404: NoSuchResource, 429: TooSoon}.get(status, Failed)(detail)
+    return TooSoon(detail) if status == 429 else Failed(detail)
 
 
 def _target(path: str, query: dict[str, object]) -> str:

@@ -5,8 +5,6 @@ functions that need them.
 """
 
 from collections.abc import Mapping, Sequence
-from copy import copy
-from functools import partial
 from inspect import cleandoc
 from pathlib import Path
 from pkgutil import resolve_name
@@ -15,9 +13,7 @@ import click
 
 from provd import __version__
 from provd.cli.client import Client
-from provd.cli.deprecated import commands as deprecated_commands
 from provd.cli.errors import EXIT_INTERRUPTED, Blocked, Failed, WrongUse
-from provd.cli.older_daemon import explaining_older_daemon
 from provd.cli.output import print_checks
 from provd.cli.tree.grouped_help import RootGroup, show_all_commands
 from provd.cli.tree.lazy import LazyCommands
@@ -95,23 +91,9 @@ SOURCES = {
 }
 """The commands that are not defined together with their group, as `module:name` in provd.cli."""
 
-ALIASES = {
-    "protect": "host protect",
-    "unprotect": "host unprotect",
-    "rehearse": "preflight",
-    "host add": "host register",
-    "host wipe": "host erase",
-    "host snapshots": "host saved-settings",
-    "host leftovers": "host unfinished",
-    "host reboot": "host restart",
-    "cluster renew": "cluster rebuild",
-    "cluster renewal": "cluster rollout",
-}
-"""Hidden alternative names, each with the command that it stands for. No help lists them."""
-
 NEVER_GUESSED = {
-    *("erase", "wipe", "remove", "rebuild", "renew", "install", "create", "replace", "restore", "reset"),
-    *("revoke", "forget", "disconnect", "--force", "--erase", "--erase-too", "--wipe", "--replace"),
+    *("erase", "remove", "rebuild", "install", "create", "replace", "restore", "reset"),
+    *("revoke", "forget", "disconnect", "--force", "--erase", "--erase-too", "--replace"),
     *("--remove", "--delete", "--destroy", "--purge", "--give-up", "--abandon-guest", "--discard-old-data"),
 }
 """The commands and options that destroy something. click must not propose them for a word that is similar."""
@@ -202,33 +184,26 @@ def _names_in(group: str, paths: Mapping[str, str]) -> list[str]:
 
 
 def _add_subcommands(group: click.Group, path: str) -> None:
-    """Add the commands of other modules and the aliases to a group. Each is loaded at its first use."""
+    """Add the commands of other modules to a group. Each is loaded at its first use."""
     own = group.commands
 
     def load(name: str) -> click.Command:
-        """Import and prepare the group's command `name`. For an alias, return a hidden copy of its target."""
+        """Import and prepare the group's command `name`."""
         inner = f"{path} {name}".lstrip()
-        if inner in ALIASES:
-            alias = copy(find(ALIASES[inner]))
-            alias.name = name
-            alias.hidden = True
-            return alias
         command: click.Command = own.get(name) or resolve_name(f"provd.cli.{SOURCES[inner]}")
         _prepare(command, inner)
         return command
 
-    group.commands = LazyCommands([*_names_in(path, SOURCES), *own, *_names_in(path, ALIASES)], load)
+    group.commands = LazyCommands([*_names_in(path, SOURCES), *own], load)
 
 
 def _prepare(command: click.Command, path: str) -> None:
     """Complete a command that was just loaded, and set its short help.
 
-    A group gets its subcommands. Any other command gets a hidden `--config` and its deprecated behaviour.
+    A group gets its subcommands. Any other command gets a hidden `--config`.
     """
     # Lists show the whole first paragraph. click would cut it off.
     command.short_help = " ".join(cleandoc(command.help or "").partition("\n\n")[0].split())
-    if command.callback is not None:
-        command.callback = partial(explaining_older_daemon, command.callback)
     if isinstance(command, click.Group):
         _add_subcommands(command, path)
         return
@@ -237,7 +212,6 @@ def _prepare(command: click.Command, path: str) -> None:
     command.params.append(
         click.Option(["--config"], type=file, callback=use_config, expose_value=False, hidden=True)
     )
-    deprecated_commands.wrap(command, path)
 
 
 _add_subcommands(provd, "")

@@ -18,10 +18,6 @@ class Failed(click.ClickException):
     exit_code = 1
 
 
-class NoSuchResource(Failed):
-    """provd does not have the route or the object of the request."""
-
-
 class TooSoon(Failed):
     """provd has just done the same, and does not repeat it yet."""
 

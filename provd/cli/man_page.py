@@ -47,11 +47,9 @@ def _lines(program: click.Group) -> Iterator[str]:
 
 
 def _commands(group: click.Group, context: click.Context) -> Iterator[str]:
-    """Yield the roff lines for each visible command of a group and its subgroups: usage, help and options."""
+    """Yield the roff lines for each command of a group and its subgroups: usage, help and options."""
     for name in group.commands:
         command = group.commands[name]
-        if command.hidden:
-            continue
         inner = click.Context(command, info_name=name, parent=context)
         usage = " ".join([inner.command_path, *command.collect_usage_pieces(inner)])
         yield f".SS {_escape(usage)}"

@@ -109,7 +109,7 @@ def show(client: Client, operation: str, output: str) -> None:
     progress = client.get(f"/api/operations/{found['id']}/progress", returns=views.ProgressView)
     for step in progress["steps"]:
         click.echo(f"  {step['place']:<8} {step['title']}")
-    for guest in progress.get("guests", ()):  # An older daemon sends none.
+    for guest in progress["guests"]:
         click.echo(f"    {guest_progress(guest)}")
     print_update_result(client, found)
     if found["kind"] == "selftest":

@@ -48,20 +48,14 @@ def complete_host(context: click.Context, _: click.Parameter, start: str) -> lis
     return [CompletionItem(name) for name in names if name.startswith(start)]
 
 
-def output_option(command: Command) -> Command:
-    """Add the option `--output table|json` to a command, and its hidden form for scripts of provd 0.1."""
-    json = click.option("--json", "output", flag_value="json", hidden=True)
-    choice = click.option(
-        "-o",
-        "--output",
-        type=click.Choice(["table", "json"]),
-        default="table",
-        show_default=True,
-        help="How to print the result.",
-    )
-    return choice(json(command))
-
-
+output_option = click.option(
+    "-o",
+    "--output",
+    type=click.Choice(["table", "json"]),
+    default="table",
+    show_default=True,
+    help="How to print the result.",
+)
 yes_option = click.option("-y", "--yes", is_flag=True, help="Do not ask for confirmation.")
 wait_option = click.option("--wait", "waits", is_flag=True, help="Show the progress until it is done.")
 dry_run_option = click.option("--dry-run", is_flag=True, help="Only show the checks, and what would happen.")

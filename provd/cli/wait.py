@@ -50,7 +50,7 @@ class Steps:
         self.operation = self._client.get(f"/api/operations/{operation_id}", returns=views.OperationView)
         progress = self._client.get(f"/api/operations/{operation_id}/progress", returns=views.ProgressView)
         self.steps = progress["steps"]
-        self.guests = progress.get("guests", [])  # An older daemon sends none.
+        self.guests = progress["guests"]
         self.notes = []
         with suppress(Failed):  # A removal and a test installation end with their host.
             self.notes = list(notes(self._client, self.operation))
@@ -68,7 +68,7 @@ class Steps:
             until = epoch_seconds(step["until"]) if step["until"] else clock.time()
             took = duration(max(0, until - epoch_seconds(step["since"]))) if step["since"] else ""
             grid.add_row(self._spinner if spins else Text(symbol, style), Text(step["title"], style), took)
-            for substep in step.get("steps", ()):  # An older daemon sends none.
+            for substep in step["steps"]:
                 if substep["outcome"] == "failed":
                     grid.add_row("", Text(f"  ✗ {substep['title']}", "red"), "")
                 elif substep["since"] and not substep["outcome"] and substep["title"] != step["title"]:

@@ -7,7 +7,6 @@ import click
 
 from provd.cli import views
 from provd.cli.output import age
-from provd.domain.text import wording
 from provd.domain.text.labels import state_words
 
 STATE_COLOURS = {"ready": "green", "failed": "red", "registered": None}
@@ -69,8 +68,8 @@ def title_of(operation: views.OperationView) -> str:
 
 
 def guest_label(guest: NamedGuest) -> str:
-    """Return a guest as Proxmox VE names it, like `VM 100 (web)`. An older daemon does not send its kind."""
-    return str(guest.get("label") or wording.guest_label("", guest["vmid"], guest["name"]))
+    """Return a guest as Proxmox VE names it, like `VM 100 (web)`."""
+    return guest["label"]
 
 
 def guest_labels(report: views.PreflightView | views.RemovalView, guests: Iterable[str]) -> list[str]:

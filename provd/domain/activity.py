@@ -529,14 +529,6 @@ class Event(StrEnum):
     RECOVERY_LOCKED_OUT = "recovery.locked_out"
     """The cluster refuses this provd."""
 
-    # Deprecated: see provd/store/deprecated/events.py.
-    HOST_WAKE = "host.wake"
-    """Deprecated: use `host.power`."""
-    REBUILD_NOTE = "rebuild.note"
-    """Deprecated: use `host.memory_low`, `join.needs_login`, `join.started` and `key.*`."""
-    CLUSTER_LEAVE = "cluster.leave"
-    """Deprecated: use `cluster.node_removed`."""
-
 
 class Level(StrEnum):
     INFO = "info"

@@ -29,9 +29,8 @@ _PARTS_OF_A_STEP = (
     Event.JOIN_STARTED,
     Event.JOIN_CERTIFICATE,
 )
-_DEPRECATED = (Event.HOST_WAKE, Event.REBUILD_NOTE, Event.CLUSTER_LEAVE)
 
-OMITTED = frozenset({*_RAW_OUTPUT, *_BOOT_DETAILS, *_PARTS_OF_A_STEP, *_DEPRECATED})
+OMITTED = frozenset({*_RAW_OUTPUT, *_BOOT_DETAILS, *_PARTS_OF_A_STEP})
 """The events that reach the journal only as a warning or an error."""
 
 

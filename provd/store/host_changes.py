@@ -28,7 +28,6 @@ from provd.store.background_jobs.registry import JobRegistry
 from provd.store.change_signal import ChangeSignal
 from provd.store.cluster import way_back
 from provd.store.database import Db, Store, now
-from provd.store.deprecated.events import deprecated_row
 from provd.store.retry import PAUSE_SECONDS
 from provd.system.journal import log_context
 
@@ -92,8 +91,6 @@ class Change:
             new_activity = evolve(new_activity, operation_id=holder.id if holder is not None else None)
         is_idle = isinstance(new_activity.message, Idle)
         new_activity = evolve(new_activity, message=one_line(new_activity.message, MESSAGE_LIMIT))
-        if (old := deprecated_row(self.db, new_activity)) is not None:
-            self.note(old, at)
         row = activity.append(self.db, new_activity, at or self.at)
         self.written.append((row, journal_text(row, is_idle=is_idle)))
 

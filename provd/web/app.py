@@ -30,7 +30,6 @@ from provd.web.admin import (
 )
 from provd.web.baremetal import add_page, boot, boot_files, boot_once, image_downloads, images, power
 from provd.web.cluster import cluster, connection, infrastructure_guests
-from provd.web.deprecated import routes as deprecated_routes
 from provd.web.fault_report import api as report_api
 from provd.web.host_os import config_backup, saved_files
 from provd.web.hosts import api as hosts_api
@@ -162,7 +161,6 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(settings_page.blueprint(parts, pages))
     for page in (rehearsal, replace, selftest, config_backup):
         app.register_blueprint(page.blueprint(parts))
-    app.register_blueprint(deprecated_routes.blueprint(parts))
     app.register_blueprint(assets.blueprint())
     app.register_blueprint(manual.blueprint(pages))
     app.register_blueprint(api_docs.blueprint(app, pages, parts.config.dashboard_url))

@@ -1,13 +1,10 @@
 """Checks this machine: its network interface, its ports and which processes use them, and its privileges."""
 
 import errno
-import os
 import socket
-import sys
 from collections.abc import Collection, Iterator, Sequence
-from contextlib import suppress
 from enum import StrEnum
-from ipaddress import IPv4Address, IPv4Interface, IPv4Network
+from ipaddress import IPv4Interface, IPv4Network
 from pathlib import Path
 
 import psutil
@@ -16,7 +13,7 @@ from attrs import evolve, frozen
 from provd.baremetal.pxe.dhcp.reservation import ABSENT, ADVICE
 from provd.baremetal.pxe.dhcp.sockets import bound_addresses
 from provd.baremetal.pxe.interfaces import address_in, find
-from provd.domain.checks import Check, Result, blocked, ok, unknown, warning
+from provd.domain.checks import Check, Result, blocked, ok, warning
 from provd.domain.errors import ConfigError
 from provd.system.installation import how_to_grant, in_docker
 
@@ -116,13 +113,8 @@ def check_dhcp_port(port: Port, daemon: Collection[int], pid: int, *, is_reserve
     if is_reserved and not addresses:
         if has_capability(pid, CAP_NET_RAW):
             return ok("ports", f"{port} is left to another DHCP server; provd listens on a raw socket.")
-        if addresses is None:
-            message = f"{port} is left to another DHCP server, and provd cannot see whether that runs."
-            return unknown(
-                "ports", message, advice="Let provd read /proc/net: remove ProcSubset=pid from its unit."
-            )
         return blocked("ports", f"{ABSENT}.", advice=ADVICE)
-    if addresses == []:
+    if not addresses:
         return ok("ports", f"{port} is free.")
     check = check_port(port, daemon)
     if check.result is not Result.BLOCKED:
@@ -192,34 +184,9 @@ def holders(port: Port) -> Sequence[PortOwner]:
 
 def sockets(transport: Transport) -> Iterator[tuple[str, int, int | None]]:
     """Yield the address, port and process ID of each listening socket."""
-    try:
-        connections = psutil.net_connections(transport)
-    except FileNotFoundError:
-        with suppress(FileNotFoundError):  # Newer kernels hide /proc/self/net too.
-            yield from own_sockets(transport)
-        return
-    for connection in connections:
+    for connection in psutil.net_connections(transport):
         if connection.laddr and connection.status in (psutil.CONN_LISTEN, psutil.CONN_NONE):
             yield connection.laddr.ip, connection.laddr.port, connection.pid
-
-
-def own_sockets(transport: Transport) -> Iterator[tuple[str, int, int | None]]:
-    """Yield the address, port and process ID of each listening IPv4 socket, from /proc/self/net.
-
-    It needs no /proc/net, which systemd's ProcSubset=pid hides. Only sockets of this process have a process
-    ID.
-    """
-    ours = set()
-    for entry in Path("/proc/self/fd").iterdir():
-        with suppress(OSError):
-            ours.add(str(entry.readlink()))
-    for row in Path(f"/proc/self/net/{transport}").read_text().splitlines()[1:]:
-        # proc(5): number, local address, remote address, state, …, inode. Hexadecimal, as in memory.
-        _, local, _, state, *more = row.split()
-        if state in ("07", "0A"):
-            address, port = local.split(":")
-            pid = os.getpid() if f"socket:[{more[5]}]" in ours else None
-            yield str(IPv4Address(int.from_bytes(bytes.fromhex(address), sys.byteorder))), int(port, 16), pid
 
 
 def name_of(pid: int | None) -> str:
@@ -236,7 +203,7 @@ def lock_holders(lock: Path) -> Collection[int]:
     """Return the IDs of the processes with an flock(2) on the file. For the lock of the state directory, that
     is provd.
 
-    The result is empty if the file or /proc/locks cannot be read, as under systemd's ProcSubset=pid.
+    The result is empty if the file or /proc/locks cannot be read.
     """
     try:
         inode = lock.stat().st_ino
@@ -284,7 +251,7 @@ def has_capability(pid: int, capability: int) -> bool:
 
 
 def first_unprivileged_port() -> int:
-    """Return the first port needing no capability (ip(7)), or 1024 if hidden (systemd's ProcSubset=pid)."""
+    """Return the first port needing no capability (ip(7)), or 1024 if the kernel does not say."""
     try:
         return int(Path("/proc/sys/net/ipv4/ip_unprivileged_port_start").read_text())
     except OSError:

@@ -19,54 +19,22 @@ ATTACHED = (
     "deploy/*.yaml",
     "deploy/contributing/*.md",
 )
-MERGED: dict[str, str] = {
-    "absence": "alerts#checks",
-    "benchmarks": "tested#for-contributors",
-    "cluster-types": "rebuild#qdevice-replication-and-ceph",
-    "dashboard": "getting-started",
-    "development": "tested#for-contributors",
-    "disks": "data#which-disks-are-erased",
-    "docker": "install#in-docker",
-    "final-backup": "data#guests-that-go-through-a-backup",
-    "first-look": "getting-started#take-a-first-look",
-    "glossary": "api#older-words",
-    "going-home": "dead-node#return-the-guests",
-    "guests": "data#guests",
-    "image-cache": "install#an-http-cache-for-images",
-    "machines": "how-a-rebuild-works",
-    "monitoring": "notifications#health-and-alerts",
-    "move": "rebuild#on-a-new-disk-or-machine",
-    "network-boot": "how-a-rebuild-works",
-    "next-boot": "updates",
-    "no-network-boot": "troubleshooting#my-machine-does-not-boot-from-the-network",
-    "no-subscription": "updates#updates-without-a-subscription",
-    "one-machine": "cluster#a-single-node",
-    "operations": "troubleshooting#an-operation-has-failed",
-    "rebuild-details": "rebuild",
-    "recovery": "forecast",
-    "replace": "dead-node#bring-the-node-back",
-    "replace-details": "dead-node#bring-the-node-back",
-    "rescue": "dead-node",
-    "restore": "data#what-comes-back",
-    "restore-guest": "by-hand#restore-a-guest-by-hand",
-    "saved-files": "data#get-a-file-back",
-    "scheduled-updates": "updates#scheduled-updates",
-    "selftest": "add-machine#test-installation",
-    "servers": "forecast#infrastructure-guests",
-    "update-details": "updates",
-    "upgrading": "changelog#upgrading",
-    "usb-stick": "rebuild#from-a-usb-stick",
-}
-"""The names of former pages, and the `page` or `page#anchor` that has their subject."""
 TOPICS = {
     "backup-server": "by-hand#a-backup-server-that-holds-its-own-backup",
     "boot-disks": "by-hand#boot-disks",
+    "ceph-and-qdevice": "rebuild#qdevice-replication-and-ceph",
+    "docker": "install#in-docker",
+    "guests": "data#guests",
+    "infrastructure-guests": "forecast#infrastructure-guests",
     "leave-ceph": "by-hand#take-a-node-out-of-ceph",
     "lost-qdevice": "by-hand#the-qdevice-is-gone-too",
     "missing-votes": "by-hand#more-votes-are-missing",
     "old-volumes": "data#if-a-volume-exists-twice",
+    "restore-guest": "by-hand#restore-a-guest-by-hand",
+    "saved-files": "data#get-a-file-back",
     "small-ceph": "by-hand#when-ceph-is-too-small",
     "two-dead-nodes": "by-hand#two-of-three-nodes-are-dead",
+    "usb-stick": "rebuild#from-a-usb-stick",
 }
 """Short names of the sections that messages recommend."""
 
@@ -114,8 +82,8 @@ def chapters() -> Mapping[str, list[ManualPage]]:
 
 
 def text_of(name: str) -> str | None:
-    """Return the text of a page. For a former page or a topic, it begins at the heading of that subject."""
-    page, _, anchor = (MERGED | TOPICS).get(name, name).partition("#")
+    """Return the text of a page. For a topic, it begins at the heading of that subject."""
+    page, _, anchor = TOPICS.get(name, name).partition("#")
     if page not in pages():
         return None
     text = pages()[page].text

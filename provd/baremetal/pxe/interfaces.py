@@ -1,8 +1,6 @@
 """The network interfaces of this machine, as the kernel reports them now."""
 
-import fcntl
 import socket
-import struct
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
@@ -13,12 +11,6 @@ from attrs import frozen
 
 from provd.domain.errors import ConfigError
 
-SIOCGIFFLAGS = 0x8913
-REQUEST = struct.Struct("=16sH14x")
-"""struct ifreq with flags (netdevice(7))."""
-UP = 0x1
-LOOPBACK = 0x8
-RUNNING = 0x40
 # Groups of notifications (rtnetlink(7)).
 RTMGRP_LINK = 0x1
 RTMGRP_IPV4_IFADDR = 0x10
@@ -41,17 +33,18 @@ class LocalInterface:
 def interfaces() -> Sequence[LocalInterface]:
     """Return all network interfaces of this machine. Raises `OSError` if the kernel cannot list them."""
     addresses = psutil.net_if_addrs()
+    states = psutil.net_if_stats()
     found = []
     for index, name in socket.if_nameindex():
         known = addresses.get(name, [])
-        flags = flags_of(name)
+        flags = states[name].flags.split(",") if name in states else []  # It may have disappeared.
         links = [entry.address for entry in known if entry.family == socket.AF_PACKET]
         found.append(
             LocalInterface(
                 name=name,
                 index=index,
-                up=bool(flags & UP and flags & RUNNING),
-                loopback=bool(flags & LOOPBACK),
+                up="up" in flags and "running" in flags,
+                loopback="loopback" in flags,
                 mac=links[0].lower() if links and len(links[0]) == 17 else "",
                 addresses=tuple(
                     IPv4Interface(f"{entry.address}/{entry.netmask or 32}")
@@ -61,19 +54,6 @@ def interfaces() -> Sequence[LocalInterface]:
             )
         )
     return tuple(found)
-
-
-def flags_of(name: str) -> int:
-    """Return the kernel's IFF_ flags of an interface, or 0 if it has disappeared.
-
-    psutil reads /proc/net/dev first, which systemd's ProcSubset=pid hides.
-    """
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
-        try:
-            answer = fcntl.ioctl(sock, SIOCGIFFLAGS, REQUEST.pack(name.encode(), 0).ljust(40, b"\0"))
-        except OSError:
-            return 0
-    return int(REQUEST.unpack_from(answer)[1])
 
 
 def find(name: str) -> LocalInterface:

@@ -13,7 +13,7 @@ from attrs import define, field
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
 
-ARP_TABLE = Path("/proc/self/net/arp")  # /proc/net is hidden by ProcSubset=pid, systemd.exec(5)
+ARP_TABLE = Path("/proc/net/arp")
 """Its columns (proc(5)): IP address, hardware type, flags, hardware address, mask, device."""
 COMPLETE = 0x2
 """Flag of a resolved entry (ATF_COM)."""

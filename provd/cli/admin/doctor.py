@@ -13,7 +13,6 @@ from provd.cli.output import age, confirm, output_option, print_checks, print_js
 from provd.cli.output_file import FILE, STDOUT, default_file, describe_file, writing
 from provd.domain.errors import ConfigError
 from provd.system import clock
-from provd.web.deprecated.fields import findings
 from provd.web.fault_report import FILE_NAME
 
 REPORT_SECONDS = 60.0
@@ -56,7 +55,7 @@ def doctor(client: Client, router: str | None, no_probe: bool, listen: float, ou
                 f"provd has just run these checks, so this is the result of {age(found['at'])}.", err=True
             )
     if output == "json":
-        print_json(findings(found))
+        print_json(found)
     elif found["checks"]:
         print_checks(found["checks"])
     else:

@@ -74,9 +74,7 @@ def read_status(client: Client) -> ClusterSummary:
     """
     cluster = client.get("/api/cluster", returns=views.ClusterView)
     status = client.get("/api/status", returns=views.StatusView)
-    health = status.get(
-        "health", {"nodes": [], "attention": [], "accepted": []}
-    )  # An older daemon sends none.
+    health = status["health"]
     watched = {node["node"]: node for node in health["nodes"]}
     listed = {node["name"].lower(): node for node in cluster["members"]}
     names = sorted({*watched, *listed} or {node["name"].lower() for node in cluster["remembered"]})
@@ -90,7 +88,7 @@ def read_status(client: Client) -> ClusterSummary:
     is_outdated |= bool(cluster["quorate"]) and any(
         alert["name"] == "quorum" for alert in health["attention"]
     )
-    accepted = {(alert["name"], alert["subject"]) for alert in health.get("accepted", ())}
+    accepted = {(alert["name"], alert["subject"]) for alert in health["accepted"]}
     # Pools that were never read do not count: scripts expect 0 without an SSH key, and right after a join.
     unhealthy = [
         node

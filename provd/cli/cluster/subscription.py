@@ -14,11 +14,8 @@ subscription_option = click.option(
 
 
 def subscription_field(given: bool | None, yes: bool) -> Json:
-    """Return the request field for a Proxmox subscription. If no option was given, ask on a terminal.
-
-    Without a subscription the result is empty, because an older daemon refuses the field.
-    """
+    """Return the request field for a Proxmox subscription. If no option was given, ask on a terminal."""
     if given is None and not yes and sys.stdin.isatty():
         question = "Do you have a Proxmox subscription? If not, the nodes get the repository no-subscription."
         given = click.confirm(question, err=True)
-    return {"subscription": True} if given else {}
+    return {"subscription": bool(given)}

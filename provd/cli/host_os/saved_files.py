@@ -175,7 +175,7 @@ def _print_matches(client: Client, api: str, host: str, name: str, source: str |
     """
     try:
         found = client.get(f"{api}/search", name=name, source=source, returns=views.FileMatchList)
-    except Failed:  # There is no such source, or the daemon is older.
+    except Failed:  # There is no such source.
         return False
     rows = [
         (match["path"], minute(match["source"]["taken_at"]), _name(match["source"]))

@@ -18,7 +18,7 @@ def attention() -> None:
 def list_concerns(client: Client, output: str) -> None:
     """List the open and the accepted conditions, with their IDs."""
     health = client.get("/api/health", returns=views.ClusterHealthView)
-    alerts = [*health["attention"], *health.get("accepted", ())]
+    alerts = [*health["attention"], *health["accepted"]]
     if output == "json":
         print_json(alerts)
     else:
@@ -44,12 +44,9 @@ def reopen(client: Client, concern: str) -> None:
 
 
 def _format_alert(alert: views.ConcernView) -> str:
-    """Format an alert in three lines: its ID and state, its message, and what to do.
-
-    An older daemon sends neither IDs nor acceptances.
-    """
-    state = "open, can be accepted" if alert.get("can_accept") else "open"
-    if accepted := alert.get("accepted"):
+    """Format an alert in three lines: its ID and state, its message, and what to do."""
+    state = "open, can be accepted" if alert["can_accept"] else "open"
+    if accepted := alert["accepted"]:
         state = f"accepted by {accepted['by']}, {age(accepted['at'])}"
     remedy = f"{alert['advice']} Run `{alert['action']['command']}`.".lstrip()
-    return f"{alert.get('id', alert['name'])} ({state})\n  {alert['message']}\n  {remedy}"
+    return f"{alert['id']} ({state})\n  {alert['message']}\n  {remedy}"

@@ -1,13 +1,12 @@
 """`provd status`: an overview of the daemon, the nodes, running operations and problems."""
 
 from collections.abc import Sequence
-from contextlib import suppress
 
 import click
 
 from provd.cli import views
 from provd.cli.client import Client
-from provd.cli.errors import Blocked, Failed
+from provd.cli.errors import Blocked
 from provd.cli.output import (
     age,
     output_option,
@@ -36,21 +35,21 @@ def status(client: Client, output: str) -> None:
         print_json(found)
     else:
         hosts = ", ".join(f"{count} {named_state(state)}" for state, count in found["hosts"].items() if count)
-        nodes = found.get("health", {}).get("nodes", ())
+        nodes = found["health"]["nodes"]
         if offline := sum(1 for node in nodes if node["host_id"] and node["status"] == "offline"):
             hosts += f"; {offline} of them offline"
-        attention = found.get("health", {}).get("attention", ())
-        guide = first_steps(client)
-        step = guide["next"] if guide and not any(alert["urgent"] for alert in attention) else None
+        attention = found["health"]["attention"]
+        guide = client.get("/api/first-steps", returns=views.FirstStepsView)
+        step = guide["next"] if not any(alert["urgent"] for alert in attention) else None
         print_fields(
             {
                 "provd": f"{found['version']} at {client.place}",
                 "running for": duration(found["uptime_seconds"]),
                 "hosts": hosts or "none yet",
                 "next step": f"{step['title']}: {step['command']}" if step else "",
-                "PXE boot": POSTPONED if guide and guide.get("postponed") else "",
+                "PXE boot": POSTPONED if guide["postponed"] else "",
                 "forecast": _risks(forecast) if (forecast := found.get("forecast")) else "",
-                "accepted": ", ".join(alert["id"] for alert in found.get("health", {}).get("accepted", ())),
+                "accepted": ", ".join(alert["id"] for alert in found["health"]["accepted"]),
                 "rollout": describe_rollout(rollout) if (rollout := found.get("renewal")) else "",
             }
         )
@@ -70,7 +69,7 @@ def status(client: Client, output: str) -> None:
         if found["problems"]:
             click.echo()
             print_checks(found["problems"])
-        if lasting := [alert["id"] for alert in attention if alert.get("can_accept")]:
+        if lasting := [alert["id"] for alert in attention if alert["can_accept"]]:
             click.echo(f"\nTo live with a condition: provd attention accept ID\nIDs: {', '.join(lasting)}")
     if found["result"] == "blocked":
         raise click.exceptions.Exit(Blocked.exit_code)
@@ -108,13 +107,6 @@ def pending_words(node: views.NodeHealthView) -> str:
     if node.get("restart_due") or (node["needs_restart"] and not pending):
         return f"{updates}, reboot due"
     return f"{updates}, with a reboot" if node["needs_restart"] else updates
-
-
-def first_steps(client: Client) -> views.FirstStepsView | None:
-    """Return the state of the setup guide, with its next step. It is None if the daemon has no guide."""
-    with suppress(Failed):  # An older daemon has no such list.
-        return client.get("/api/first-steps", returns=views.FirstStepsView)
-    return None
 
 
 def describe_rollout(rollout: views.RenewalView) -> str:

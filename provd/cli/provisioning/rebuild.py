@@ -64,7 +64,6 @@ def rebuild_options(command: Command) -> Command:
             default=None,
             help="Migrate a node's guests to other nodes first.",
         ),
-        click.option("--drain/--no-drain", default=None, hidden=True),
         guests_option,
         back_up_option,
         backup_storage_option,
@@ -188,8 +187,7 @@ def rebuild(
         body["backup_storage"] = report["backup_storage"]
     if force:  # It must not cover a check that begins to block later. An empty list would cover all.
         body["force_only"] = [check["name"] for check in report["checks"] if check["overridable"]] or ["none"]
-        if "given_up" in report:  # An older daemon refuses the field.
-            body["give_up"] = [guest["vmid"] for guest in report["given_up"]]
+        body["give_up"] = [guest["vmid"] for guest in report["given_up"]]
     finish(
         client,
         client.post(path, {**body, "force": name if force else None}, returns=views.OperationView),

@@ -28,7 +28,6 @@ from provd.cli.words import guest_labels
     help="For cluster nodes. remove: also from the cluster and the inventory. keep: only from provd.",
 )
 @click.option("--erase", "wipe", is_flag=True, help="With --cluster remove: also erase its disks.")
-@click.option("--wipe", is_flag=True, hidden=True)
 @password_option
 @operation_options
 @output_option

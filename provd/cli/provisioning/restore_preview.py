@@ -61,9 +61,7 @@ def ask_root_password(
 
 
 def root_password(report: views.PreflightView | views.ReplacementView) -> dict[str, list[str]]:
-    """Return the section of a summary that says which password root gets. An older daemon does not say."""
-    if "root_password" not in report.keys():  # noqa: SIM118  For mypy, each daemon sends it.
-        return {}
+    """Return the section of a summary that says which password root gets."""
     password = report["root_password"]
     offer = password["can_keep"] and not password["is_kept"]
     return {

@@ -53,9 +53,7 @@ def disks(
             raise WrongUse(f"{view['question']}. Answer with --erase-too KEY or --keep KEY")
         confirm_disk_erasure(found["hostname"], [by_key[key] for key in (*keys, *erase_too)], yes, also)
         needs_restart = view["needs_restart"]
-        body = {"hostname": found["hostname"], "disks": list(keys)}
-        if erase_too or keep:  # An older daemon refuses the fields.
-            body |= {"erase_too": list(erase_too), "keep": list(keep)}
+        body = {"hostname": found["hostname"], "disks": keys, "erase_too": erase_too, "keep": keep}
         view = client.post(path, body, returns=views.SystemDisksView)
         if needs_restart:
             click.echo("Reboot the machine, unless the installation begins.", err=True)

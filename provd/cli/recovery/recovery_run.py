@@ -13,7 +13,7 @@ from provd.cli.consents import (
     open_consents,
     to_go_on,
 )
-from provd.cli.errors import Blocked, Failed, NoSuchResource
+from provd.cli.errors import Blocked, Failed
 from provd.cli.follow import check_outcome
 from provd.cli.operations import finish
 from provd.cli.output import can_ask, choose, confirm, print_checks
@@ -128,14 +128,7 @@ class Recovery:
             "skip_guests": sorted(self._offered),
             "accept_missing": self._accepts_missing,
         }
-        try:
-            answer = self.client.post(f"{self.path}/recovery/check", body, returns=views.NextStepView)
-        except NoSuchResource:
-            self.client.get(self.path)  # The host may have been removed.
-            raise Failed(
-                "The running provd is older than this command. Upgrade and restart it, or use "
-                f"`provd host rescue {self.name}` and `provd host replace {self.name}`"
-            ) from None
+        answer = self.client.post(f"{self.path}/recovery/check", body, returns=views.NextStepView)
         if answer["presence"] == "online" and answer["step"] not in ("wait", "rejoin"):
             self._taken |= WHILE_DOWN  # Another failure needs new confirmations.
         for guest in answer["failback"]["guests"]:

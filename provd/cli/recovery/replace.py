@@ -99,7 +99,6 @@ def _parse_nics(_context: click.Context, _option: click.Parameter, pairs: tuple[
     metavar="ID",
     help="The configuration backup to restore. Default: the newest.",
 )
-@click.option("--snapshot", type=int, hidden=True)
 @click.option(
     "--restore",
     type=click.Choice([mode.value for mode in Restore]),

@@ -75,7 +75,7 @@ def print_update_result(client: Client, operation: views.OperationView, *, err: 
         return
     try:
         found = client.get(f"/api/operations/{operation['id']}/result", returns=views.UpdateResultView)
-    except Failed as exc:  # An older daemon has none. The exit code is about the operation.
+    except Failed as exc:  # The exit code is about the operation.
         click.echo(f"The result cannot be shown: {exc}", err=True)
         return
     details = [

@@ -103,11 +103,8 @@ def restart_host(
 
 
 def _guest_fields(restart_guests: bool, shut_down_guests: bool) -> Json:
-    """Return the request fields that allow guests to be restarted or shut down.
-
-    The second is only sent if it is true, because an older daemon refuses it.
-    """
-    return {"restart_guests": restart_guests} | ({"shut_down_guests": True} if shut_down_guests else {})
+    """Return the request fields that allow guests to be restarted or shut down."""
+    return {"restart_guests": restart_guests, "shut_down_guests": shut_down_guests}
 
 
 def _ask_about_guests(reports: Sequence[views.MemberCheckView], request: Json) -> Json:

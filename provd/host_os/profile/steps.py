@@ -73,7 +73,7 @@ def ceph_step(profile: Profile, old: CephServices) -> SetupStep:
     return SetupStep(
         title="Ceph",
         take=start_ceph(old.release, old.daemons, profile.repositories or Repositories.NO_SUBSCRIPTION),
-        advice="The data of its OSDs is untouched. Continue as in `provd manual cluster-types`",
+        advice="The data of its OSDs is untouched. Continue as in `provd manual ceph-and-qdevice`",
         seconds=1200,
         state=State.JOINING,
     )

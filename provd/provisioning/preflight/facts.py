@@ -349,7 +349,9 @@ class RebuildFacts(StopFacts):
         """Return the check for an untested `part`: blocked, or a warning once the operator accepts it."""
         if part in self.choices.accept_untested:
             return evolve(warning(part.value, message, evidence), needs_consent=True)
-        advice = f"Have a backup, and read `provd manual cluster-types`. To accept the risk, {accept(part)}."
+        advice = (
+            f"Have a backup, and read `provd manual ceph-and-qdevice`. To accept the risk, {accept(part)}."
+        )
         return evolve(blocked(part.value, message, evidence, advice), needs_consent=True)
 
 

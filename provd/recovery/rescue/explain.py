@@ -123,7 +123,10 @@ def without_source(facts: RescueFacts, affected: AffectedGuest, request: RescueR
     replace = f"`provd host replace {facts.node.lower()}`"
     awaited = guest.disks_wait_for or guest.backups_wait_for
     if servers := dict.fromkeys(str(server) for server in awaited if server.vmid != affected.vmid):
-        advice = f"It needs {listed(servers)}, which this plan does not bring up. See `provd manual servers`."
+        advice = (
+            f"It needs {listed(servers)}, which this plan does not bring up. "
+            "See `provd manual infrastructure-guests`."
+        )
         if guest.backup is not None:
             advice += f" Until then, you can restore {guest.backup.volume} under a new ID in Proxmox VE."
     elif request.choice(affected.vmid).backup:

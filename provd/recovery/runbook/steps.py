@@ -137,4 +137,4 @@ def _rescue_text(facts: ClusterFacts) -> str:
         node.name for node in facts.nodes if node.stops("quorum") and not node.forecast.lowers_votes
     ]:
         text += f"Quorum ends with {listed(stuck)}: run the command that the plan names, and repeat this. "
-    return text + "If no node is left, see `provd manual replace`."
+    return text + "If no node is left, see `provd manual dead-node`."

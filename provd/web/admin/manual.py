@@ -3,7 +3,7 @@
 import trio
 from quart import Blueprint, Response, request
 
-from provd.admin.manual.pages import MERGED, START, attachments, chapters, pages
+from provd.admin.manual.pages import START, attachments, chapters, pages
 from provd.domain.errors import NotFound
 from provd.web.rendering import Pages
 
@@ -18,8 +18,6 @@ def blueprint(dashboard: Pages) -> Blueprint:
     @routes.get("/manual")
     @routes.get("/manual/<name>")
     async def show_page(name: str = START) -> Response:
-        if name in MERGED:
-            return Response(b"", status=302, headers={"Location": f"/manual/{MERGED[name]}"})
         page = dashboard.open("service/manual.html")
         query = request.args.get("q", "").strip()[:LONGEST_QUERY]
         return page.draw(**await trio.to_thread.run_sync(read, name, query))

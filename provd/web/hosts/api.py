@@ -343,9 +343,8 @@ def _started(operation: Operation) -> Accepted[OperationView]:
 
 def _host_list(parts: Parts, records: Sequence[HostRecord], following: str | None) -> Response:
     """Return a `HostList` response from each host's cached JSON. `following` is the next page's URL."""
-    body = b'{"hosts":[%s],"next":%s%s}\n' % (
+    body = b'{"hosts":[%s],"next":%s}\n' % (
         b",".join(record.json(parts) for record in records),
         json.dumps(following).encode(),
-        b',"notice":"There are more hosts: request `next`, or raise `limit`."' if following else b"",
     )
     return Response(body, content_type="application/json")

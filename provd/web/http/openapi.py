@@ -43,7 +43,7 @@ API_NAMES: Mapping[str, str] = {
 }
 """The released names of schemas and operations whose class or function has another name.
 
-Generated clients use these names, so they never change. `tests/scenarios/compat` notices a missing entry.
+Generated clients use these names. A missing entry changes `tests/scenarios/compat/interface.txt`.
 """
 
 SIMPLE: Mapping[Any, Schema] = {
@@ -149,8 +149,6 @@ def operation(rule: Rule, method: str, route: RouteClass, signature: Signature, 
         "tags": [tag_of(rule.rule)],
         "summary": " ".join(summary.split()).removesuffix("."),
     }
-    if summary.startswith("Deprecated"):
-        spec["deprecated"] = True
     if description:
         spec["description"] = description
     role = route.read if method in SAFE_METHODS else route.write

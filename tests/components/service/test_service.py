@@ -183,7 +183,7 @@ def run_doctor(machine: Container) -> None:
 
 
 def start_rebuild(machine: Container) -> None:
-    machine.run("provd", "host", "add", MAC, "--type", "compute", "--name", "pve1")
+    machine.run("provd", "host", "register", MAC, "--type", "compute", "--name", "pve1")
     machine.run("provd", "host", "rebuild", "pve1", "--yes")
     assert is_offered_the_installer(machine)
 

@@ -16,8 +16,6 @@ ROOT = Path(__file__).parents[3]
 HOLE = "<>"
 """Stands for a value that an f-string, a template or a script inserts."""
 FLAG = r"(?<![\w-])--[a-z][\w-]*"
-HISTORY = ("changelog.md", "older-releases.md")
-"""These may use old names."""
 NO_COMMANDS = ("copy 1", "in container", "recovery key")
 """The first lines of two files, and the comment of an SSH key."""
 
@@ -55,6 +53,8 @@ def texts_of(file: str, content: str) -> Iterator[Text]:
     if file.endswith(".py"):
         yield from _literals(file, ast.parse(content))
         return
+    if file.endswith(("changelog.md", "older-releases.md")):  # Their tables begin with a removed name.
+        content = re.sub(r"(?m)^\|[^|\n]*", "", content)
     if file.endswith(".html"):
         content = re.sub(r"</?(code|kbd)\b[^>]*>", "`", content)
         content = html.unescape(re.sub(r"\{%.*?%\}|</?[a-z][^<>]*>", lambda tag: f" ; {tag[0]} ; ", content))
@@ -124,11 +124,10 @@ def _unquoted(text: str) -> str:
 
 
 def every_command(command: click.Command = provd, path: str = "") -> dict[str, click.Command]:
-    """By their words, without aliases."""
+    """By their words."""
     found = {path: command}
     for name, inner in getattr(command, "commands", {}).items():
-        if not inner.hidden:
-            found |= every_command(inner, f"{path} {name}".lstrip())
+        found |= every_command(inner, f"{path} {name}".lstrip())
     return found
 
 
@@ -138,15 +137,12 @@ def options_of(command: click.Command) -> dict[str, click.Option]:
     return {name: option for option in options for name in (*option.opts, *option.secondary_opts)}
 
 
-def has_flag(command: click.Command, flag: str, *, hidden: bool = False) -> bool:
-    """`--config` is only hidden because `provd --help` explains it."""
-    option = options_of(command).get(flag)
-    return option is not None and (hidden or not option.hidden or flag == "--config")
+def has_flag(command: click.Command, flag: str) -> bool:
+    return flag in options_of(command)
 
 
 def problem_of(advice: Advice) -> str:
     """Empty if the command exists as it is written."""
-    allows_old = advice.source.file.endswith(HISTORY)
     command: click.Command = provd
     words = [word.strip("[]") for word in advice.words]
     arguments = []
@@ -154,8 +150,8 @@ def problem_of(advice: Advice) -> str:
         word = words.pop(0)
         if re.match(r"--?[a-z]", word):
             flag, _, value = word.partition("=")
-            if not has_flag(command, flag, hidden=allows_old):
-                return f"{flag} is an old name" if flag in options_of(command) else f"it has no {flag}"
+            if not has_flag(command, flag):
+                return f"it has no {flag}"
             if not options_of(command)[flag].is_flag and not value and words and words[0][:2] != "--":
                 value = words.pop(0)
             if value and not _fits(options_of(command)[flag], value):
@@ -166,8 +162,8 @@ def problem_of(advice: Advice) -> str:
             return ""
         elif word not in command.commands:
             return f"there is no command {word}"
-        elif (command := command.commands[word]).hidden and not allows_old:
-            return f"{word} is an old name"
+        else:
+            command = command.commands[word]
     return _problem_of_arguments(command, arguments, advice) if advice.has_end else ""
 
 

@@ -5,12 +5,10 @@ import re
 from collections.abc import Iterator
 from functools import cache
 
-import click
 import pytest
 
 from package.cli.advice import (
     FLAG,
-    HISTORY,
     ROOT,
     Text,
     all_texts,
@@ -116,18 +114,18 @@ def test_each_advised_command_exists() -> None:
     [
         ("a.py", '"Run `provd host lsit`."', "there is no command lsit"),
         ("a.py", '"Run `provd hots list`."', "there is no command hots"),
-        ("a.py", 'f"To go on: provd host " f"wipe {name}"', "wipe is an old name"),
+        ("a.py", 'f"To go on: provd host " f"wipe {name}"', "there is no command wipe"),
         ("a.py", '("Run `provd preflight "\n"pve1 --force`")', "it has no --force"),
-        ("a.py", 'on_page(host, "Show", "snapshots --take")', "snapshots is an old name"),
+        ("a.py", 'on_page(host, "Show", "snapshots --take")', "there is no command snapshots"),
         ("a.py", 'f"`provd host maintenance {name}`"', "an argument is missing"),
         ("a.py", '"`provd host maintenance pve1 start`"', "MODE cannot be start"),
         ("a.html", "<code>provd host show {{ host.name }} now</code>", "it has too many arguments"),
-        ("a.js", "say(`Run provd host rebuild ${name} --drain`)", "--drain is an old name"),
+        ("a.js", "say(`Run provd host rebuild ${name} --drain`)", "it has no --drain"),
         ("a.sh", 'echo "Next: provd sign-in --rol view"', "it has no --rol"),
         ("a.md", "Run `provd host\nremove pve1 --cluster leave`.", "--cluster cannot be leave"),
         ("a.md", "```sh\nsudo provd host rebuild --wait  # now\n```", "an argument is missing"),
-        ("a.md", "Use `cluster renewal`.", "renewal is an old name"),
-        ("changelog.md", "`provd host wipe pve1`", ""),
+        ("a.md", "Use `cluster renewal`.", "there is no command renewal"),
+        ("changelog.md", "| `provd host wipe` | `provd host erase` |", ""),
     ],
 )
 def test_finds_wrong_advice(file: str, content: str, problem: str) -> None:
@@ -146,7 +144,7 @@ def missing_flags(text: Text) -> Iterator[str]:
 
 
 def test_a_flag_in_a_check_exists_on_each_command_that_prints_the_check() -> None:
-    ours = [text for text in texts() if re.match(r"provd/(?!cli/|deprecated/|setup/).*\.py", text.file)]
+    ours = [text for text in texts() if re.match(r"provd/(?!cli/|setup/).*\.py", text.file)]
     assert sum(len(bare_flags_in(text)) for text in ours) >= 15
     wrong = [f"{text.file}:{text.line}: {problem}" for text in ours for problem in missing_flags(text)]
     assert not wrong, "\n".join(wrong)
@@ -178,22 +176,14 @@ def cli_modules_of(module: str) -> frozenset[str]:
 
 
 def test_a_flag_in_a_message_of_a_command_exists_there() -> None:
-    def module_of(command: click.Command) -> str:
-        callback = command.callback
-        while hasattr(callback, "args"):  # See provd/cli/deprecated/commands.py.
-            callback = callback.args[0]
-        return str(callback.__module__)
-
     wrong = []
     for text in (text for text in texts() if text.file.startswith("provd/cli/")):
-        if text.file.startswith("provd/cli/deprecated/"):  # It wraps the commands of other modules.
-            continue
         module = text.file.removesuffix(".py").replace("/", ".")
         for flag in bare_flags_in(text):
             users = [
                 command
                 for command in every_command().values()
-                if flag == "--help" or module in cli_modules_of(module_of(command))
+                if flag == "--help" or module in cli_modules_of(command.callback.__module__)
             ]
             if not any(has_flag(user, flag) for user in users):
                 wrong.append(f"{text.file}:{text.line}: {flag}")
@@ -206,7 +196,8 @@ def test_a_flag_in_the_manual_or_on_a_page_exists_on_a_command_or_a_script() -> 
     wrong = [
         f"{text.file}:{text.line}: {flag}"
         for text in texts()
-        if text.file.endswith((".md", ".html")) and not text.file.endswith(HISTORY)
+        if text.file.endswith((".md", ".html"))
+        and not text.file.endswith(("changelog.md", "older-releases.md"))
         for flag in bare_flags_in(text)
         if flag not in of_scripts | OTHER_PROGRAMS
         and not any(has_flag(command, flag) for command in every_command().values())

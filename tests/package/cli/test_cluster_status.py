@@ -43,7 +43,7 @@ def run(cluster: Json, nodes: list[Json], *words: str, attention: Sequence[Json]
     answers = {
         "/api/cluster": cluster,
         "/api/status": {
-            "health": {"nodes": nodes, "attention": attention},
+            "health": {"nodes": nodes, "attention": attention, "accepted": []},
             "renewal": rollout if nodes else None,
         },
         "/api/hosts/1/system": {"system": {"guests": [{"status": "running"}, {"status": "stopped"}]}},

@@ -1,4 +1,4 @@
-"""The map of the commands, their aliases, and what they import."""
+"""The map of the commands, and what they import."""
 
 import re
 import subprocess
@@ -11,8 +11,7 @@ from click.shell_completion import ShellComplete
 from click.testing import CliRunner
 
 from package.cli.advice import ROOT, Advice, Text, every_command, problem_of
-from provd.cli.commands import ALIASES, find, provd, run
-from provd.cli.man_page import render
+from provd.cli.commands import find, provd, run
 from provd.cli.tree.either_order import word_and_host
 from provd.cli.tree.grouped_help import CLUSTER_JOBS, FRONT_DOORS, HOST_JOBS, ROOT_SECTIONS
 
@@ -74,33 +73,6 @@ def completions(*words: str) -> list[str]:
         completion.value
         for completion in ShellComplete(provd, {}, "provd", "").get_completions([*words[:-1]], words[-1])
     ]
-
-
-@pytest.mark.parametrize(("alias", "path"), ALIASES.items())
-def test_an_alias_is_the_same_command_but_is_not_listed(alias: str, path: str) -> None:
-    assert find(alias).callback == find(path).callback
-    assert find(alias).params == find(path).params
-    assert alias.split()[-1] not in completions(*alias.split())
-    assert path.split()[-1] in completions(*path.split())
-    assert f".SS provd {alias} " not in render(provd)
-    assert f".SS provd {path} ".replace("-", "\\-") in render(provd)
-
-
-@pytest.mark.parametrize(
-    ("path", "old", "new"),
-    [
-        ("host rebuild", "--drain", "--migrate-guests"),
-        ("preflight", "--no-drain", "--no-migrate-guests"),
-        ("host remove", "--wipe", "--erase"),
-        ("host replace", "--snapshot=3", "--saved-settings=3"),
-    ],
-)
-def test_an_old_flag_sets_the_same_value(path: str, old: str, new: str) -> None:
-    without, with_old, with_new = (
-        find(path).make_context("", ["pve1", *words]).params for words in ([], [old], [new])
-    )
-    assert with_old == with_new != without
-    assert old.partition("=")[0] not in help_of(path)
 
 
 def test_word_and_host_come_in_either_order() -> None:

@@ -5,11 +5,11 @@ from unittest.mock import Mock
 
 import pytest
 
-from provd.cli.errors import Blocked, Failed, NoSuchResource
+from provd.cli.errors import Blocked, Failed
 from provd.cli.recovery import replace
 from provd.cli.recovery.recovery_run import Recovery
 
-TASK = {"vmid": 100, "name": "wiki", "message": "", "came_without": []}
+TASK = {"label": "VM 100", "vmid": 100, "name": "wiki", "message": "", "came_without": []}
 
 
 def answer(step, presence="online", **more):
@@ -52,11 +52,6 @@ def test_a_node_that_fails_again_is_not_rescued_with_the_old_confirmation(monkey
     with pytest.raises(Failed, match="pve1 is not online"):
         recovery(Mock(post=post)).run()
     assert {"rescue", "replace"} <= set(post.call_args.args[1]["skip"])
-
-
-def test_an_older_daemon_leads_to_the_commands_that_it_has():
-    with pytest.raises(Failed, match=r"older than this command.*provd host rescue pve1"):
-        recovery(Mock(post=Mock(side_effect=NoSuchResource("Not found")))).run()
 
 
 def test_a_script_learns_of_a_failed_step_unless_it_tries_again(monkeypatch):

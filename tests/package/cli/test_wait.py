@@ -12,7 +12,7 @@ class EndingDaemon:
     def get(self, path, returns):
         if path == "/api/hosts/5":
             raise Failed("Host 5 not found")
-        return {"steps": ["last"]} if path.endswith("/progress") else RUNNING
+        return {"steps": ["last"], "guests": []} if path.endswith("/progress") else RUNNING
 
 
 def test_a_host_that_ends_with_its_operation_is_no_error():

@@ -31,20 +31,20 @@ async def answered(world, answer, *words, terminal=True):
 async def test_a_rollout_of_all_nodes_needs_the_name_of_the_cluster(tmp_path):
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, _, _):
         name = world.cluster.read().name
-        status, said = await answered(world, "y\ny", "cluster", "renew")
+        status, said = await answered(world, "y\ny", "cluster", "rebuild")
         question = said[said.index("This erases /dev/nvme0n1") :]
         assert status == 130
         assert all(words in question for words in ("of pve2", "of pve3", f"To erase, type {name}"))
 
-        status, said = await answered(world, "y\nn", "cluster", "renew", "pve2")
+        status, said = await answered(world, "y\nn", "cluster", "rebuild", "pve2")
         assert status == 130
         assert "of pve2. Rebuild them in this order? [y/N]" in said
-        status, said = await answered(world, name, "cluster", "renew", terminal=False)
+        status, said = await answered(world, name, "cluster", "rebuild", terminal=False)
         assert status == 2
         assert "Confirm it with --yes" in said
         assert (await world.call("GET", ROLLOUT))["renewal"] is None
 
-        assert (await answered(world, f"y\n{name}", "cluster", "renew"))[0] == 0
+        assert (await answered(world, f"y\n{name}", "cluster", "rebuild"))[0] == 0
         await world.call("POST", f"{ROLLOUT}/pause")
         assert "If you resume, provd erases the system disks of" in (await world.client.get("/cluster")).text
 

@@ -21,7 +21,7 @@ async def test_a_rollout_restores_the_node(tmp_path, bridge, adopt):
         if adopt:
             assert (await provd("host", "adopt", "pve3", "--yes", config=config)).status == 0
         choice = ["--restore", "everything"] if adopt else []
-        started = await provd("cluster", "renew", *choice, "--yes", config=config)
+        started = await provd("cluster", "rebuild", *choice, "--yes", config=config)
         assert started.status == 0, started.err
         assert (CRON_JOB in started.err.partition("Kept 30 days")[2]) != adopt
         operation = {"id": (await world.until(host, "installing", "first_boot", "joining"))["operation_id"]}

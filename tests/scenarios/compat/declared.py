@@ -121,15 +121,3 @@ def command(name, found):
                 yield f"{name}: requires {spelling}"
     for word, inner in getattr(found, "commands", {}).items():
         yield from command(f"{name} {word}", inner)
-
-
-def breaks(recorded, current):
-    """What has disappeared or changed, and inputs that have become required."""
-    known = {line.partition(": ")[0] for line in recorded}
-    gone = [line for line in recorded - current if ": requires " not in line and not line.endswith(": any")]
-    present = {line.partition(": ")[0] for line in current}
-    gone += [line for line in recorded if line.endswith(": any") and line.partition(": ")[0] not in present]
-    required = [
-        line for line in current - recorded if ": requires " in line and line.partition(": ")[0] in known
-    ]
-    return sorted([*(f"gone: {line}" for line in gone), *(f"new: {line}" for line in required)])

@@ -27,11 +27,7 @@ from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from deploy.lab.machine.root_directory import write_file
-from provd.config.provisioning import load_config
-from provd.wiring import open_parts
 from scenarios.compat import snapshots
-from scenarios.compat.declared import declared
-from scenarios.compat.observed import observe
 from scenarios.recovery.faulty_programs import faulty, held
 from scenarios.recovery.guest_tasks import add_guests, order
 from scenarios.recovery.rescued_guests import add_guests as add_returning_guests
@@ -564,7 +560,7 @@ async def wipe():
 
 
 async def data():
-    """Something of each kind that users keep in provd, and the interface with which they read it."""
+    """Something of each kind that users keep in provd."""
     async with (
         running() as world,
         httpx.AsyncClient(base_url=world.lab.public_url, trust_env=False) as browser,
@@ -599,13 +595,6 @@ async def data():
         await run("backup", "backup.db")
         with closing(sqlite3.connect("backup.db")) as db:
             snapshots.save(OUT / "backup.yaml", {"rows": snapshots.dump(db)[1]}, world.lab.directory)
-        write_lines("observed.txt", await observe(world, run, first_release=False))
-        async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
-            write_lines("declared.txt", declared(parts))
-
-
-def write_lines(name, lines):
-    (OUT / name).write_text("".join(f"{line}\n" for line in sorted(set(lines))))
 
 
 if __name__ == "__main__":

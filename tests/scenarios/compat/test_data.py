@@ -13,13 +13,13 @@ from provd.config.server_types import load_server_types
 from provd.domain.lifecycle import ALL_STATES
 from provd.store.database import open_store
 from provd.store.run_marker import RunMarker
-from scenarios.compat.observed import IMAGE
 from scenarios.compat.snapshots import FIRST, RELEASES, load, write_database, write_state
 from scenarios.compat.stopped_operations import stopped
 from support.daemon.command import provd
 
 each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 
+IMAGE = "proxmox-ve_9.2-1"
 COMPUTED = {"expected", "expected_by", "attention", "usual", "memory_needed_mib"}
 """These fields are not stored."""
 

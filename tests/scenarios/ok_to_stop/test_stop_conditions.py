@@ -46,7 +46,7 @@ async def test_an_override_gives_up_only_the_guest_that_cannot_move(tmp_path):
             state.storages.append(Storage(storage="local-lvm", type="lvmthin"))
             config = {"hostpci0": "0000:01:00", "scsi0": "local-lvm:vm-102-disk-0"}
             state.guests.append(Guest(vmid=102, node="pve3", name="gpu", config=config))
-        command = ("host", "rebuild", "pve3", "--drain", "--force")
+        command = ("host", "rebuild", "pve3", "--migrate-guests", "--force")
         question = await provd(*command, config=world.lab.configuration)
         assert "discards the guests VM 102 (gpu). Continue?" in question.err
         assert "Lost Guests that an override discards: VM 102 (gpu)" in " ".join(question.err.split())
@@ -84,7 +84,7 @@ async def test_an_override_of_an_unreadable_cluster_names_the_last_known_guests(
         assert "guests" in await blockers(
             world, f"{path}/rebuild", {"force": "pve3", "force_only": ["cluster"]}
         )
-        for command in ("rebuild", "wipe"):
+        for command in ("rebuild", "erase"):
             question = await provd("host", command, "pve3", "--force", config=world.lab.configuration)
             assert "discards the guests VM 100 (db)" in question.err
 
@@ -197,7 +197,9 @@ async def test_nobody_is_asked_to_give_up_a_guest_that_only_has_to_restart(tmp_p
     async with cluster_with(tmp_path, 3, nodes=2) as (world, _, _):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3", type="lxc"))
-        said = await provd("host", "rebuild", "pve3", "--drain", "--force", config=world.lab.configuration)
+        said = await provd(
+            "host", "rebuild", "pve3", "--migrate-guests", "--force", config=world.lab.configuration
+        )
         assert said.status == 3
         assert "To go on, add: --restart-guests" in " ".join(said.err.split())
 

@@ -22,7 +22,7 @@ ACTIONS = {
     "recover": r"provd host recover pve3",
     "rescue": r"\[(Rescue|Regain quorum|Keep the old data).*\]|provd host rescue pve3",
     "replace": r"\[Replace( again)?…\]|provd host replace pve3( --all-nodes-are-off)?",
-    "rebuild": r"\[(Rebuild|Install)( again)?…\]|provd host rebuild pve3( --back-up-guests| --drain)*",
+    "rebuild": r"\[(Rebuild|Install)( again)?…\]|provd host rebuild pve3( --(back-up|migrate)-guests)*",
     "rehearse": r"\[Rehearse( again)?…\]|provd host rebuild (pve3 --rehearse|--rehearse pve3)",
     "reboot": r"\[Reboot…\]|provd host restart pve3",
     "update": r"\[Update…\]",

@@ -75,18 +75,18 @@ async def test_unknown_disks_need_a_decision(world: World) -> None:
     write_data(machine, "nvme0n1", Kind.ZFS, "erased")
     kept = write_data(machine, "sdb", Kind.ZFS, "kept")
     host = await world.register(machine, options=STANDALONE)
-    started = await run("host", "wipe", "nuc1", "--yes", "-o", "json")
+    started = await run("host", "erase", "nuc1", "--yes", "-o", "json")
     assert started.status == 0, started.err
     operation = json.loads(started.out)
     world.power_on(machine)
     await world.reported(operation, Event.WIPE_UNDECIDED)
     assert (await world.host(host))["attention"] == "disks"
-    wrong = await run("host", "wipe", "nuc1", "--disk", "/dev/sdz", "--yes")
+    wrong = await run("host", "erase", "nuc1", "--disk", "/dev/sdz", "--yes")
     assert "no disk /dev/sdz" in wrong.err
     assert machine.wipes() == 0
 
     nvme, broken, other = (disk.serial for disk in machine.hardware.disks)
-    ended = await run("host", "wipe", "nuc1", "--disk", "/dev/nvme0n1", "--disk", broken, "--yes", "--wait")
+    ended = await run("host", "erase", "nuc1", "--disk", "/dev/nvme0n1", "--disk", broken, "--yes", "--wait")
     assert ended.status == 1
     assert "1 of 2 disks were not erased." in ended.err
     states = {disk["serial"]: disk["state"] for disk in (await certificate(world, operation))["disks"]}

@@ -49,7 +49,7 @@ async def test_another_machine_takes_the_place_of_a_dead_node(tmp_path):
         files["etc/cron.d/backup"] = "@hourly root backup\n"
         (old.root / "etc/cron.d/backup").write_text(files["etc/cron.d/backup"])
         (old.root / "etc/modprobe.d/gone.conf").unlink()
-        listed = await provd("host", "snapshots", "pve3", "--take", config=config)
+        listed = await provd("host", "saved-settings", "pve3", "--take", config=config)
         assert "has lost essential files: /etc/modprobe.d/gone.conf" in listed.err
         assert "changed files: /etc/cron.d/backup" in listed.out
         assert b"root backup" not in world.database.read_bytes()

@@ -31,7 +31,9 @@ async def test_rebuild_a_host_and_wait(world: World) -> None:
     await world.start()
     run = partial(provd, config=world.lab.configuration)
     machine = world.machine()
-    added = await run("host", "add", machine.mac, "--type", "nuc", "--serial", machine.serial, "-o", "json")
+    added = await run(
+        "host", "register", machine.mac, "--type", "nuc", "--serial", machine.serial, "-o", "json"
+    )
     assert json.loads(added.out)["hostname"] == "nuc1"
     unsure = await run("host", "rebuild", "nuc1")
     assert unsure.status == 2

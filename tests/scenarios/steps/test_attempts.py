@@ -41,8 +41,8 @@ async def test_a_repair_brings_back_the_guests_of_a_failed_rebuild(tmp_path):
         left = f"Its guests are on other nodes: VM 100 (guest100) on {world.cluster.read().guests[0].node}."
         assert over["evidence"] == [left]
         assert (await world.host(host))["attention"] == "leftovers"
-        assert left in (await run("leftovers", "pve3")).out
-        assert "It has: return_guests" in (await run("leftovers", "pve3", "--dismiss", "guests")).err
+        assert left in (await run("unfinished", "pve3")).out
+        assert "It has: return_guests" in (await run("unfinished", "pve3", "--dismiss", "guests")).err
         assert (await run("repair", "pve3", "--wait")).status == 0
         assert world.cluster.read().guests == before
         assert machine.wipes() == 0

@@ -184,19 +184,13 @@ async def is_exclusive(port: int) -> bool:
 
 def has_server(port: int) -> bool:
     """Whether a server is known to use the port. A provd that receives only broadcasts there is none."""
-    return any(address != "FFFFFFFF" for address in bound_addresses(port) or ())
+    return any(address != "FFFFFFFF" for address in bound_addresses(port))
 
 
-def bound_addresses(port: int) -> list[str] | None:
-    """Return the hexadecimal address of each UDP socket on the port, without binding it.
-
-    None if the kernel's tables are hidden, as by systemd's ProcSubset=pid.
-    """
+def bound_addresses(port: int) -> list[str]:
+    """Return the hexadecimal address of each UDP socket on the port, without binding it."""
     tables = [SOCKET_TABLES / "udp", *SOCKET_TABLES.glob("udp6")]  # An IPv6 socket can have both families.
-    try:
-        rows = [row for table in tables for row in table.read_text().splitlines()[1:]]
-    except OSError:
-        return None
+    rows = [row for table in tables for row in table.read_text().splitlines()[1:]]
     local = (row.split()[1].split(":") for row in rows)
     return [address for address, number in local if int(number, 16) == port]
 
@@ -277,6 +271,6 @@ def holder_of(port: int) -> str:
         for connection in psutil.net_connections("udp4"):
             if connection.laddr and connection.laddr.port == port and connection.pid:
                 return f"{psutil.Process(connection.pid).name()} (process {connection.pid})"
-    except (psutil.Error, OSError):  # with ProcSubset=pid there is no /proc/net
+    except (psutil.Error, OSError):
         pass
     return "another program"

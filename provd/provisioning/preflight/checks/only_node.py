@@ -98,7 +98,7 @@ def route_to_provd(facts: RebuildFacts) -> Check | None:
     message = f"provd at {own} may need {routers[0]} to reach {facts.name}, and shuts that guest down."
     advice = (
         f"Give provd an address in the network of {facts.name}. If that guest is no router, correct it as in "
-        "`provd manual servers`."
+        "`provd manual infrastructure-guests`."
     )
     with suppress(ValueError):
         if (address := facts.install_facts.address) is not None:

@@ -206,18 +206,6 @@ def test_ports_in_use(transport: Transport) -> None:
     assert port_checks.check_port(port, ()).result is Result.OK
 
 
-def test_a_port_in_use_when_the_kernel_hides_all_sockets(monkeypatch):
-    def hidden(transport):
-        raise FileNotFoundError
-
-    monkeypatch.setattr(psutil, "net_connections", hidden)
-    monkeypatch.setattr(port_checks, "own_sockets", hidden)
-    with socket.create_server(("127.0.0.1", 0)) as sock:
-        address, number = sock.getsockname()
-        port = Port(transport=Transport.TCP, address=address, number=number, purpose="a test")
-        assert port_checks.check_port(port, ()).result is Result.WARNING
-
-
 def test_warns_about_an_address_of_another_machine() -> None:
     """provd cannot listen on it."""
     port = Port(transport=Transport.TCP, address="203.0.113.7", number=free_port(), purpose="a test")

@@ -1,17 +1,12 @@
 """The network interfaces of this machine."""
 
-import os
 import socket
-import subprocess
-import sys
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
-from pathlib import Path
 
 import pytest
 
 from provd.baremetal.pxe.interfaces import LocalInterface, address_in, broadcast_of, find, interfaces
 from provd.domain.errors import ConfigError
-from support.timeouts import TIMEOUT
 
 
 def test_finds_loopback_with_index_and_address() -> None:
@@ -35,34 +30,6 @@ def test_the_error_for_a_missing_interface_lists_the_available_ones() -> None:
         find("nope0")
     for interface in interfaces():
         assert interface.loopback or interface.name in str(caught.value)
-
-
-LOOK = """
-import os, socket
-assert not os.path.exists("/proc/net/dev")
-from provd.admin.doctor import ports
-from provd.baremetal.pxe.interfaces import find
-lo = find("lo")
-assert lo.up and lo.addresses, lo
-with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
-    sock.bind(("127.0.0.1", 0))
-    port = ports.Port(
-        transport=ports.Transport.UDP, address="127.0.0.1", number=sock.getsockname()[1], purpose="x"
-    )
-    assert ports.check_port(port, [os.getpid()]).message.startswith("provd listens")
-print("seen")
-"""
-
-
-@pytest.mark.skipif(os.geteuid() != 0, reason="another /proc takes root")
-def test_works_with_systemd_proc_subset_pid() -> None:
-    """With ProcSubset=pid there is no /proc/net, which psutil reads by default."""
-    bare = 'mount -t proc -o subset=pid proc /proc && exec "$@"'
-    command = ["unshare", "--mount", "sh", "-c", bare, "sh", sys.executable, "-c", LOOK]
-    environ = os.environ | {"PYTHONPATH": str(Path(__file__).parents[4])}
-    seen = subprocess.run(command, env=environ, capture_output=True, text=True, check=False, timeout=TIMEOUT)
-    assert seen.stdout == "seen\n"
-    assert seen.stderr == ""
 
 
 ETH0 = LocalInterface(

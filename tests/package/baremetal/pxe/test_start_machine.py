@@ -74,9 +74,9 @@ class World:
             await NetworkStart(self.app_state, self.power, self.boot_tracker).run((await self.host()).id)
 
     def messages(self) -> list[str]:
-        """Without those of the test itself, and deprecated ones."""
+        """Without those of the test itself."""
         found = self.app_state.store.read(lambda db: activity.after(db, 0, 100))
-        return [line.message for line in found if line.message != "a test" and line.event != "host.wake"]
+        return [line.message for line in found if line.message != "a test"]
 
 
 async def test_tries_one_driver_after_the_other(store: Store, tmp_path: Path) -> None:

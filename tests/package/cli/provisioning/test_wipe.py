@@ -1,4 +1,4 @@
-"""Which disks `provd host wipe` selects."""
+"""Which disks `provd host erase` selects."""
 
 import pytest
 

@@ -99,7 +99,7 @@ class Lab:
             return [getattr(replacement, name)(asked) for name in names]
         if purpose in (Purpose.RESTART, Purpose.MAINTENANCE) and (node := check_running_node(facts)).blocks:
             return [node]
-        erases = purpose is Purpose.REBUILD or (purpose is Purpose.REMOVAL and has("--wipe"))
+        erases = purpose is Purpose.REBUILD or (purpose is Purpose.REMOVAL and has("--erase"))
         moves = purpose is not Purpose.REBUILD or has("--migrate-guests")
         stop_request = StopRequest(
             purpose=purpose,

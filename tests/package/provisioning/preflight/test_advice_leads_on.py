@@ -21,7 +21,7 @@ TROUBLES = [
     *({"guest": "vm", "ha": fencing} for fencing in (Fencing.ALWAYS_ARMED, Fencing.DISARMED)),
     {"key": False},
 ]
-WIPE = {"options": frozenset({"--wipe"})}
+WIPE = {"options": frozenset({"--erase"})}
 WITH_OTHERS = [
     *({"job": "to", "disabled": disabled} for disabled in (False, True)),
     *({"guest": "vm", "job": "from", "disabled": disabled} for disabled in (False, True)),
@@ -119,7 +119,7 @@ STEPS = {
     r"`(--restart-guests)`": option(Purpose.REBUILD, Purpose.RESTART, Purpose.MAINTENANCE),
     r"`(--shut-down-guests)`": option(Purpose.RESTART),
     r"`(--old-system-is-off|--lower-expected-votes)`": option(REPLACEMENT),
-    r"without erasing its disks": lambda lab, _: evolve(lab, options=lab.options - {"--wipe"}),
+    r"without erasing its disks": lambda lab, _: evolve(lab, options=lab.options - {"--erase"}),
     r"`provd host move pve3`": lambda lab, _: lab.is_up("pve3") and OWNER,
     r"`(--back-up-guests)`. provd also saves": lambda lab, _: len(lab.cluster.nodes) == 1 and OWNER,
     r"`provd recovery check pve3`": lambda _lab, _: False,  # It only informs.

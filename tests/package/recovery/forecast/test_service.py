@@ -197,7 +197,7 @@ async def test_a_gap_shows_but_is_no_trouble_of_provd(lab, clock):
     assert "\n         vzdump 100 101 " in shown.output
     assert (await lab.call("POST", "check", json={"host": "PVE2"}))["risk"] is None
     await lab.call("POST", "check", 404, json={"host": "pve9"})
-    assert command(await lab.check(guest(UNKNOWN)), "--json").exit_code == 3
+    assert command(await lab.check(guest(UNKNOWN)), "-o", "json").exit_code == 3
 
 
 async def test_a_mark_follows_its_guest_and_no_other(lab, clock):

@@ -14,14 +14,6 @@ from provd.admin.manual.search import ABOUT_THE_PROJECT, search
 from provd.cli.admin.manual import manual as command
 
 PACKAGE = Path(__file__).parents[4] / "provd"
-RELEASED = """
-absence add-machine api backups benchmarks changelog cluster-types cluster command-line configuration
-dashboard development disks getting-started glossary guests image-cache install machines monitoring
-network-boot next-boot notifications operations power profile rebuild-details rebuild recovery
-replace-details replace restore saved-files scheduled-updates security selftest tested update-details
-updates upgrading docker forecast move no-network-boot no-subscription one-machine rescue restore-guest
-servers usb-stick
-"""
 
 
 async def broken(parts, links):
@@ -127,8 +119,5 @@ async def test_a_query_without_a_match_stays_text(parts, query):
     assert "<qqq" not in text
 
 
-async def test_the_names_of_former_pages_lead_to_their_subject(parts):
-    assert set(RELEASED.split()) <= manual.pages().keys() ^ manual.MERGED.keys()
-    links = {(await get(parts, f"/manual/{name}")).headers["Location"] for name in manual.MERGED}
-    assert await broken(parts, links | {f"/manual/{link}" for link in manual.TOPICS.values()}) == []
-    assert [name for name in manual.MERGED if CliRunner().invoke(command, [name]).exit_code] == []
+async def test_each_topic_leads_to_a_section(parts):
+    assert await broken(parts, {f"/manual/{link}" for link in manual.TOPICS.values()}) == []

@@ -46,12 +46,7 @@ async def sharing(port, reservation):
     return mode
 
 
-@pytest.mark.parametrize(("tables", "result"), [("visible", Result.BLOCKED), ("hidden", Result.UNKNOWN)])
-async def test_neither_a_new_provd_nor_the_doctor_binds_the_free_port(
-    tmp_path, monkeypatch, no_raw_socket, tables, result
-):
-    if tables == "hidden":
-        monkeypatch.setattr(sockets, "SOCKET_TABLES", tmp_path / "missing")
+async def test_neither_a_new_provd_nor_the_doctor_binds_the_free_port(tmp_path, monkeypatch, no_raw_socket):
     other, port = server()
     with other, pytest.raises(ConfigError):
         await open_dhcp(port, PortReservation(tmp_path))
@@ -60,7 +55,7 @@ async def test_neither_a_new_provd_nor_the_doctor_binds_the_free_port(
     with pytest.raises(ConfigError, match=WAITING):
         await open_dhcp(port, PortReservation(tmp_path))
     checked = ports.Port(transport=ports.Transport.UDP, address="0.0.0.0", number=port, purpose="DHCP")
-    assert ports.check_dhcp_port(checked, (), os.getpid(), is_reserved=True).result is result
+    assert ports.check_dhcp_port(checked, (), os.getpid(), is_reserved=True).result is Result.BLOCKED
 
 
 async def test_a_server_that_has_one_address_exclusively_is_remembered(tmp_path):
