@@ -163,7 +163,9 @@ def loops(parts: Parts) -> Mapping[str, Mapping[str, Loop]]:
         READY: {
             "the watchdog": partial(systemd.feed_watchdog, systemd.watchdog_interval(parts.environ)),
             "the background jobs": partial(run_background_jobs, app_state),
-            "the sign-in link": partial(first_access.log_sign_in_links, parts.config, parts.store),
+            "the sign-in link": partial(
+                first_access.offer_first_sign_in, parts.config, app_state, parts.proxmox.access
+            ),
             "the check of URL and clock": parts.admin.background_checks.watch,
             "the health check": partial(watch_health, parts),
         },

@@ -1,5 +1,5 @@
 # This file works alone, with the image's name in .env beside it: PROVD_IMAGE=REGISTRY/OWNER/provd:latest
-# `docker compose up -d` starts provd, and `docker compose logs` has the sign-in link.
+# `docker compose up -d` starts provd, and `docker compose exec provd provd sign-in` prints a sign-in link.
 # deploy/docs/install.md describes the set-up.
 services:
   provd:

@@ -4,14 +4,15 @@ Only hashes are stored. `provd/web/http/auth.py` defines the format and lifetime
 """
 
 import sqlite3
-from datetime import datetime
+from collections.abc import Iterable
+from datetime import datetime, timedelta
 
 from attrs import frozen
 
 from provd.domain.activity import Event
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.roles import Role
-from provd.store.database import Db, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.rows import from_row
 
 TOKEN_COLUMNS = "id, name, role, created_at, expires_at, last_used_at, revoked_at"  # noqa: S105  # no token
@@ -150,6 +151,20 @@ def use_link(db: Db, hash: bytes, at: datetime) -> User | None:
         {"hash": hash, "at": timestamp(at)},
     ).fetchone()
     return User(name=row["user"], role=Role(row["role"])) if row is not None else None
+
+
+def links_longer_than(db: Db, lifetime: timedelta) -> list[bytes]:
+    """Return the hashes of the unused sign-in links that were created with more than this lifetime."""
+    rows = db.execute("SELECT hash, created_at, expires_at FROM sign_in_links WHERE used_at IS NULL")
+    return [
+        row["hash"]
+        for row in rows
+        if parse_timestamp(row["expires_at"]) - parse_timestamp(row["created_at"]) > lifetime
+    ]
+
+
+def delete_links(db: Db, hashes: Iterable[bytes]) -> None:
+    db.executemany("DELETE FROM sign_in_links WHERE hash = ?", [(hash,) for hash in hashes])
 
 
 # --- sessions ---

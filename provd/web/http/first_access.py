@@ -10,6 +10,7 @@ from provd.config.provisioning import Config
 from provd.domain.accounts import ROOT
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.text.secrets import Secret
+from provd.proxmox.access import ClusterAccess
 from provd.proxmox.connection import ClusterConnection
 from provd.store.admin import accounts
 from provd.store.admin import auth as auth_rows
@@ -25,6 +26,7 @@ API_TOKEN_VARIABLE = "PROVD_API_TOKEN"  # noqa: S105  # its name, not its value
 """API token to accept while provd runs with it, for scripts that start provd."""
 
 FIRST_LINK_LIFETIME = timedelta(days=1)
+"""Only the links in the log last longer than `auth.LINK_LIFETIME`. That tells them from the others."""
 
 
 async def accept_environment_token(app_state: AppState, environ: Mapping[str, str]) -> None:
@@ -59,14 +61,31 @@ async def follow_configured_cluster(app_state: AppState, connection: ClusterConn
         await app_state.change(work)
 
 
-async def log_sign_in_links(config: Config, store: Store) -> None:
-    """Log a new sign-in link at once and every day, until somebody has signed in.
+async def offer_first_sign_in(config: Config, app_state: AppState, access: ClusterAccess) -> None:
+    """Log sign-in links until provd has a cluster, and then revoke them.
 
-    With authentication off, it only logs a warning.
+    With a cluster, whoever reads such a link would control all nodes. With authentication off, it only logs a
+    warning.
     """
     if not config.server.auth:
         log.warning("server.auth is off: anyone who can reach this port can erase every host")
         return
+    store = app_state.store
+    async with trio.open_nursery() as nursery:
+        if not access.exists:
+            nursery.start_soon(_log_sign_in_links, config, store)
+        while not access.exists:
+            await app_state.change_signal.next().wait()
+        nursery.cancel_scope.cancel(reason="provd has a cluster")
+    if logged := store.read(lambda db: auth_rows.links_longer_than(db, auth.LINK_LIFETIME)):
+        await store.write(lambda db: auth_rows.delete_links(db, logged))
+        log.info("revoked the sign-in links in this log, because provd has a cluster")
+    if not store.read(auth_rows.was_used):
+        log.info("nobody has signed in yet: for a link to the dashboard, run: %s", own_command("sign-in"))
+
+
+async def _log_sign_in_links(config: Config, store: Store) -> None:
+    """Log a new sign-in link at once and every day, until somebody has signed in."""
     while not store.read(auth_rows.was_used):
         link = await auth.create_sign_in_link(store, config.dashboard_url, FIRST_LINK_LIFETIME)
         # The only secret that provd logs: it works once and expires after a day.

@@ -36,15 +36,15 @@ async def connected(directory, size):
 CONNECTION = "/api/cluster/connection"
 
 
+def forget_cluster(document):
+    del document["proxmox"]["existing_node"], document["proxmox"]["join_fingerprint"]
+    del document["credentials"]["cluster_password_file"]
+
+
 @pytest.fixture
 async def unconnected(world):
     """Its configuration has neither a cluster nor server types."""
-
-    def forget(document):
-        del document["proxmox"]["existing_node"], document["proxmox"]["join_fingerprint"]
-        del document["credentials"]["cluster_password_file"]
-
-    world.configure(forget)
+    world.configure(forget_cluster)
     (world.lab.directory / "server-types.yaml").unlink()
     await world.start()
     return world

@@ -25,6 +25,7 @@ from deploy.lab.machine.machine import Machine
 from provd.domain.activity import Event
 from provd.system.keys import Seal
 from support.daemon.canary import Evidence
+from support.daemon.command import provd
 from support.daemon.event_reader import EventReader, open_reader
 from support.daemon.inventory import TOKEN as INVENTORY_TOKEN
 from support.daemon.inventory import TYPE_ID, new_inventory, plain, use_inventory
@@ -136,16 +137,12 @@ class SecretScanner:
                     self.evidence.add(str(file.relative_to(top)), file.read_bytes())
 
     def look_at_log(self) -> None:
-        """Record the log without the one line that must have the sign-in link."""
-        log = self.world.log.read_text()
-        first = [line for line in log.splitlines() if line.startswith("info nobody has signed in yet: ")]
-        assert len(first) == 1
-        assert self.secrets["sign-in link"].decode() in first[0]
-        self.evidence.add("log", log.replace(first[0], "").encode())
+        self.evidence.add("log", self.world.log.read_bytes())
 
     async def look_as_a_browser(self) -> None:
-        """Sign in with the link in the log, and record all pages."""
-        [link] = re.findall(r"sign-in\?token=(\S+)", self.world.log.read_text())
+        """Sign in with a link, and record all pages."""
+        printed = await provd("sign-in", config=self.world.lab.configuration)
+        [link] = re.findall(r"sign-in\?token=(\S+)", printed.out)
         headers = {"Origin": self.world.lab.public_url}
         async with httpx.AsyncClient(
             trust_env=False, timeout=TIMEOUT, base_url=self.world.lab.public_url

@@ -16,6 +16,7 @@ import yaml
 from deploy.lab.homelab import CLUSTER_PASSWORD, ROOT_PASSWORD_HASH, Lab, free_port, prepare
 from provd import __version__
 from provd.system.http import http_client
+from scenarios.cluster.connecting import forget_cluster
 from support.daemon.command import Ended, provd, provd_as
 from support.daemon.world import Json, World
 from support.timeouts import TIMEOUT
@@ -183,7 +184,8 @@ async def test_sign_in_over_https(world: World) -> None:
 
 
 async def test_each_start_logs_a_sign_in_link_until_one_was_used(world: World) -> None:
-    """All of these links work."""
+    """All of these links work, as long as provd has no cluster."""
+    world.configure(forget_cluster)
     await world.start()
     await world.stop()
     await world.start()

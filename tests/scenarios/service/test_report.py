@@ -95,7 +95,8 @@ async def start_with_secrets(world: World) -> tuple[dict[str, str], dict[str, st
         "recovery key": recovery["recovery_key"],
         **{f"cluster SSH key, line {number}": line for number, line in enumerate(key[1:-1])},
     }
-    hashed["sign-in link"] = re.findall(r"sign-in\?token=(\S+)", world.log.read_text())[0]
+    link = await world.call("POST", "/api/sign-in-links", {}, expect=201)
+    hashed["sign-in link"] = link["url"].partition("=")[2]
     return held, hashed
 
 
