@@ -55,6 +55,7 @@ from provd.web.admin.running import reload_blocker
 from provd.web.admin.status import watch_health
 from provd.web.app import create_app
 from provd.web.http import first_access, image_server, server
+from provd.web.http.account_sessions import AccountSessions
 from provd.web.http.tls import https_context, own_certificate
 from provd.wiring import open_parts
 
@@ -282,6 +283,7 @@ def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
         ScheduledJob(certificates.CERTIFICATES, lambda _: check_certificates(), at_start=True),
         ScheduledJob(PRUNE, lambda _: prune(parts), at_start=True),
         NodeHardware(app_state, connection).scheduled_job,
+        AccountSessions(app_state, connection).scheduled_job,
         temporary_options.scheduled_job(app_state, reader.admin),
         OldSystems(parts.sequencer.services, parts.operations).scheduled_job,
         LateDownloads(app_state, reader.admin, parts.operations).scheduled_job,

@@ -463,7 +463,7 @@ class Event(StrEnum):
     ACCESS_SIGNED_IN = "access.signed_in"
     """Someone has begun a session in the dashboard."""
     ACCESS_SIGNED_OUT = "access.signed_out"
-    """The user signed out, or an admin ended the session."""
+    """The user signed out, an admin ended the session, or Proxmox VE no longer accepts its account."""
     ACCESS_TOKEN_CREATED = "access.token_created"  # noqa: S105  # a name
     """There is a new token for provd's API."""
     ACCESS_TOKEN_REVOKED = "access.token_revoked"  # noqa: S105  # a name

@@ -97,7 +97,16 @@ def _base(request: Request, user: str, ticket: str) -> dict[str, Any]:
 
 
 def users(request: Request) -> Any:
-    return [{"userid": name, "enable": 1} for name in (ROOT, *request.state.users)]
+    """Without a privilege on /access/groups, a user sees only itself, and a token nobody."""
+    state = request.state
+    caller = request.caller
+    sees_all = any(caller.may(privilege, "/access/groups") for privilege in ("User.Modify", "Sys.Audit"))
+    accounts = dict.fromkeys((ROOT, *state.users), Account(password="")) | state.accounts
+    return [
+        {"userid": name, "enable": int(account.enabled), "expire": int(account.expire)}
+        for name, account in sorted(accounts.items())
+        if sees_all or name == caller.user
+    ]
 
 
 def delete_user(request: Request) -> None:
@@ -108,4 +117,6 @@ def delete_user(request: Request) -> None:
 
 
 def permissions(request: Request) -> Any:
+    if path := request.parameters.get("path"):
+        return {path: dict.fromkeys(request.caller.privileges(path), 1)}
     return {path: dict.fromkeys(names, 1) for path, names in request.caller.privs.items()}

@@ -8,7 +8,7 @@ import uuid
 from deploy.lab.cluster.node.machine import Machine
 from deploy.lab.cluster.node.tickets import Authority
 from deploy.lab.cluster.services import cluster_of
-from deploy.lab.cluster.state import ClusterState, Token
+from deploy.lab.cluster.state import Account, ClusterState, Token
 from deploy.lab.runtime import true_time
 
 ROLES = {"PVEAuditor": ["Datastore.Audit", "Sys.Audit", "VM.Audit"]}
@@ -36,6 +36,12 @@ def pveum(machine: Machine, words: list[str]) -> int:
                 if user in state.users:
                     return _die(f"create user failed: user '{user}' already exists")
                 state.users[user] = {}
+            case ["user", "modify", user, "--enable", enable, "--expire", until]:
+                if user not in state.users:
+                    return _die(f"update user failed: no such user ('{user}')")
+                account = state.accounts.setdefault(user, Account(password=""))
+                account.enabled = enable == "1"
+                account.expire = int(until)
             case ["acl", "modify", path, "--users", user, "--roles", role]:
                 if user not in state.users:
                     return _die(f"user '{user}' does not exist")
@@ -88,6 +94,7 @@ def remove_user(state: ClusterState, user: str) -> bool:
     """Remove a user and its tokens. Returns whether it existed."""
     if state.users.pop(user, None) is None:
         return False
+    state.accounts.pop(user, None)
     for name in [name for name in state.tokens if name.startswith(f"{user}!")]:
         del state.tokens[name]
     return True
