@@ -17,6 +17,7 @@ from socket import socket
 import trio
 from attrs import evolve, frozen
 
+from provd.admin.doctor.direct_https import update_direct_https
 from provd.admin.self_backup import swap
 from provd.admin.settings.layers import with_stored
 from provd.baremetal.images.tool_access import ServedFiles
@@ -267,6 +268,7 @@ async def start_tasks(
         start_loops(before=name)
         if serve is not None:
             await nursery.start(keep_serving, app_state, name, serve)
+    await update_direct_https(parts.config)  # Before the first sign-in link is made.
     start_loops(before=READY)
 
 

@@ -111,8 +111,8 @@ class HttpsSection:
     listen: ListenAddress | None = None
     """An additional address and port for HTTPS, like `0.0.0.0:443`."""
     url: PublicUrl = ""
-    """The URL for browsers. Empty: HTTPS at the host of `server.public_url`. Without `https.listen`, they use
-    that URL as it is if it is on loopback or its port is forwarded.
+    """The URL for browsers. Empty: HTTPS at the host of `server.public_url`. Set it if a reverse proxy
+    serves that URL.
     """
     certificate_file: Path | None = None
     """Your own certificate chain in PEM format. None: provd creates a certificate."""
@@ -120,12 +120,6 @@ class HttpsSection:
     """The private key in PEM format. Required with `certificate_file`."""
     trusted_proxies: tuple[Annotated[IPAddress, machine_address], ...] = ()
     """The addresses of reverse proxies that report the client's address and scheme. They need `url`."""
-
-    @property
-    def own_certificate(self) -> bool:
-        """Whether browsers see the certificate that provd created."""
-        behind_proxy = self.trusted_proxies and self.listen is None
-        return bool(self.url) and self.certificate_file is None and not behind_proxy
 
     def validation_errors(self) -> Iterator[Problem]:
         """Yield the key and reason for each HTTPS setting that is invalid, incomplete or has no effect."""
@@ -349,6 +343,8 @@ class Config:
     source: Annotated[Path, NOT_A_KEY] = Path()
     certificate_fingerprint: Annotated[str, NOT_A_KEY] = ""
     """SHA-256 of the certificate at `server.listen`, which the daemon sets. Empty: no HTTPS."""
+    direct_https_url: Annotated[str, NOT_A_KEY] = field(default="", eq=False)
+    """`server.public_url` with HTTPS, if the daemon has found its own certificate there."""
     document: Annotated[Document | None, NOT_A_KEY] = field(default=None, eq=False, repr=False)
     stored: Annotated[Mapping[str, object], NOT_A_KEY] = field(factory=dict, eq=False, repr=False)
     """The stored settings that it was built from."""
@@ -358,7 +354,18 @@ class Config:
     @property
     def dashboard_url(self) -> str:
         """Return the URL at which people reach provd: the HTTPS URL if there is one, else the public URL."""
-        return self.https.url or self.server.public_url
+        return self.known_https_url or self.server.public_url
+
+    @property
+    def known_https_url(self) -> str:
+        """Return the URL at which HTTPS is known to work for people, or an empty text."""
+        return self.https.url or self.direct_https_url
+
+    @property
+    def shows_own_certificate(self) -> bool:
+        """Whether browsers see the certificate that provd created."""
+        behind_proxy = self.https.trusted_proxies and self.https.listen is None
+        return bool(self.known_https_url) and self.https.certificate_file is None and not behind_proxy
 
     def validation_errors(self) -> Iterator[Problem]:
         """Yield the errors of the section `pxe`, also if the file does not have that section."""

@@ -86,7 +86,9 @@ def create_app(parts: Parts) -> QuartTrio:
         app,
         request_security.SecurityConfig(
             public_url=parts.config.dashboard_url,
-            https_only=bool(https.url),
+            https_only=https.enabled,
+            https_url=lambda: parts.config.known_https_url,
+            may_have_proxy=not https.url,
             trusted_proxies=[str(address) for address in https.trusted_proxies],
             allowed_hosts=server.host_headers,
             auth=server.auth,

@@ -9,6 +9,7 @@ import trio
 
 from provd.admin.doctor.addresses import check_clock_difference, check_url, is_ip_address, is_loopback_url
 from provd.admin.doctor.clock import check_clock
+from provd.admin.doctor.direct_https import update_direct_https
 from provd.baremetal.pxe import interfaces
 from provd.config.provisioning import Config
 from provd.domain.checks import Check, Result, blocked, ok, warning
@@ -29,6 +30,7 @@ class BackgroundChecks:
 
     def __init__(self, config: Config, clock_difference: Callable[[], Awaitable[timedelta | None]]) -> None:
         """`clock_difference` returns how far the cluster's clock is ahead of ours, if known."""
+        self._config = config
         self._url = config.server.public_url
         # For trying provd out on one machine.
         self._is_local = not config.pxe.enabled and is_loopback_url(self._url)
@@ -53,6 +55,7 @@ class BackgroundChecks:
         with interfaces.changes() as changed:
             while True:
                 self.public_url = await self._check_url()
+                await update_direct_https(self._config)
                 with trio.move_on_after(_pause_after(self.public_url)):
                     await changed()
                     await trio.sleep(SETTLE_SECONDS)

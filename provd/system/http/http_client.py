@@ -49,6 +49,7 @@ __all__ = [
     "InvalidURL",
     "Request",
     "Response",
+    "causes",
     "describe_failure",
     "find_mismatch",
     "find_untrusted",

@@ -108,15 +108,16 @@ def sign_in(config: Config) -> Check:
 
 def dashboard(config: Config) -> Check:
     """Check that the dashboard and the API use HTTPS, and warn if they can use plain HTTP."""
-    if config.https.url:
+    if config.known_https_url:
         return ok("Dashboard and API", "Browsers and programs use HTTPS.")
+    if config.https.enabled:
+        return warning(
+            "Dashboard and API",
+            "provd refuses plain HTTP from other machines, but cannot tell if a reverse proxy accepts it.",
+            advice="Set https.url and https.trusted_proxies if a reverse proxy provides HTTPS.",
+        )
     sentence = "Browsers and programs may use HTTP. Others on their network can read sessions and tokens."
-    advice = (
-        "Set https.url and https.trusted_proxies if a reverse proxy provides HTTPS."
-        if config.https.enabled
-        else "Remove `https: off` from provisioning.yaml."
-    )
-    return warning("Dashboard and API", sentence, advice=advice)
+    return warning("Dashboard and API", sentence, advice="Remove `https: off` from provisioning.yaml.")
 
 
 def answer_files(config: Config) -> Check:

@@ -9,7 +9,7 @@ Machines have neither cookies nor accounts. Their handlers check their tokens.
 
 import logging
 import re
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from enum import StrEnum
 from functools import cache
 from ipaddress import ip_address
@@ -183,6 +183,10 @@ class SecurityConfig:
     """Where people reach provd. Its host is always accepted."""
     https_only: bool = False
     """Refuse people who use plain HTTP."""
+    https_url: Callable[[], str] = lambda: ""
+    """Returns the URL to which they are sent instead, or an empty text if provd knows none."""
+    may_have_proxy: bool = False
+    """Whether a reverse proxy may serve people although it is not in `trusted_proxies`."""
     trusted_proxies: Collection[str] = ()
     allowed_hosts: Collection[str] = ()
     """Other accepted names and addresses, without ports."""
@@ -244,8 +248,8 @@ def install(
         confidential = route.plane is Plane.OPERATOR or (
             route.plane is Plane.PUBLIC and (route.page or request.method not in SAFE_METHODS)
         )
-        if config.https_only and confidential and not is_private(request):
-            return use_https(route, own_origin)
+        if config.https_only and confidential and not uses_https(request, config):
+            return use_https(route, config.https_url())
         if route.plane is Plane.OPERATOR:
             if visitor is None:
                 if credentials[0] is not None and is_bearer(credentials[0]):
@@ -356,7 +360,8 @@ def behind_proxies(app: App, trusted: Collection[str]) -> App:
 
 def is_private(request: Request) -> bool:
     """Whether nobody on the network can read the request: it was sent over HTTPS, or by this machine."""
-    if request.scheme == "https":
+    has_address = request.scope.get("client") is not None  # In ASGI, each network connection has one.
+    if request.scheme == "https" or not has_address:
         return True
     try:
         address = ip_address(request.remote_addr or "")
@@ -365,11 +370,30 @@ def is_private(request: Request) -> bool:
     return address.is_loopback or is_own(address)
 
 
-def use_https(route: RouteClass, own_origin: str) -> Response | WerkzeugResponse:
-    """Return the response to plain HTTP where HTTPS is required: a redirect to open a page, else 403."""
+def uses_https(request: Request, config: SecurityConfig) -> bool:
+    """Whether the request is private, or comes through a proxy that is not configured and reports HTTPS.
+
+    That report grants nothing: a client that forges it exposes only its own credential.
+    """
+    is_reported = request.headers.get("X-Forwarded-Proto") == "https"
+    return is_private(request) or (config.may_have_proxy and is_reported)
+
+
+def use_https(route: RouteClass, https_url: str) -> Response | WerkzeugResponse:
+    """Return the response to plain HTTP where HTTPS is required: a redirect to open a page, else 403.
+
+    Without a known `https_url`, a redirect could lead back to the same proxy for ever.
+    """
+    if not https_url:
+        return refusal(
+            403,
+            "this needs HTTPS: use https:// with the address and port of provd itself. If "
+            f"{request.remote_addr} is a reverse proxy with HTTPS, let it send `X-Forwarded-Proto: https`. "
+            "To allow plain HTTP, set `https: off` in provisioning.yaml, and restart provd",
+        )
     if route.page and request.method in SAFE_METHODS:
-        return redirect(own_origin + request.full_path.removesuffix("?"), 302)
-    return refusal(403, f"this needs HTTPS: use {own_origin}, or set `https: off` in provisioning.yaml")
+        return redirect(https_url + request.full_path.removesuffix("?"), 302)
+    return refusal(403, f"this needs HTTPS: use {https_url}, or set `https: off` in provisioning.yaml")
 
 
 # --- class and credential -------------------------------------------------------------------------

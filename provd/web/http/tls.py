@@ -81,6 +81,6 @@ def fingerprint_to_compare(config: Config) -> str:
 
     Empty if it is not in use.
     """
-    if not config.https.own_certificate:
+    if not config.shows_own_certificate:
         return ""
     return certificate.fingerprint(own_certificate(config).read_bytes())

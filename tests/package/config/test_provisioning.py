@@ -119,11 +119,11 @@ def test_https(load: Load, tmp_path: Path) -> None:
         "server:\n  public_url: http://provd.lan:8080\n  listen: 127.0.0.1:8080",
     ],
 )
-def test_people_may_use_http_where_https_is_unnecessary_or_may_not_work(load: Load, lines: str) -> None:
+def test_no_https_url_is_guessed_where_it_is_unnecessary_or_may_not_work(load: Load, lines: str) -> None:
     """On this machine, and behind a reverse proxy that provd does not know."""
     config = load(MINIMAL.replace("server:\n  public_url: http://192.168.1.100:8080", lines))
     assert config.dashboard_url == config.server.public_url
-    assert not config.https.own_certificate
+    assert not config.shows_own_certificate
 
 
 @pytest.mark.parametrize(

@@ -40,3 +40,10 @@ def test_https_is_used_as_soon_as_the_address_exists(tmp_path: Path, monkeypatch
     assert answer_server(config).fingerprint == ""
     monkeypatch.setattr(own_machine, "is_own", lambda address: str(address) == "192.0.2.1")
     assert answer_server(config) == AnswerServer("https://192.0.2.1:8080", "AB")
+
+
+def test_an_ipv6_address_gets_no_https_although_provd_serves_it(tmp_path: Path) -> None:
+    config = example_config(tmp_path)
+    config = evolve(config, server=evolve(config.server, public_url="http://[fd00::5]:8080"))
+    config = evolve(config, certificate_fingerprint="AB", direct_https_url="https://[fd00::5]:8080")
+    assert answer_server(config) == AnswerServer("http://[fd00::5]:8080")

@@ -362,7 +362,9 @@ SECURE = f"https://{HERE}"
 async def ask_from(store: Store, client: str, path: str, method: str = "GET", **headers: str) -> Any:
     """With HTTPS required, and a reverse proxy at 10.0.0.2."""
     app = QuartTrio("test", static_folder=None)
-    config = SecurityConfig(public_url=SECURE, https_only=True, trusted_proxies=["10.0.0.2"], auth=False)
+    config = SecurityConfig(
+        public_url=SECURE, https_only=True, https_url=lambda: SECURE, trusted_proxies=["10.0.0.2"], auth=False
+    )
     install(app, config, app_state_of(store))
     for rule in ("/", "/api/hosts", "/ipxe/<mac>", "/healthz"):
         app.add_url_rule(rule, rule, lambda **_: request.remote_addr, methods=["GET", "POST"])
