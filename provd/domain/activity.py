@@ -47,6 +47,8 @@ class Event(StrEnum):
     """A machine was added to provd with its MAC address and server type."""
     HOST_KEYS_NEW = "host.keys_new"
     """An installation has ended, and the owner's ssh does not know the host keys of the new system."""
+    HOST_ROOT_PASSWORD = "host.root_password"  # noqa: S105  It is the name of an event.
+    """A rebuild or a replacement has ended. It says which password root has."""
     HOST_CONFIGURED = "host.configured"
     """What provd stores about the host has changed, such as its options or its unfinished steps."""
     HOST_PROTECTED = "host.protected"

@@ -1,6 +1,6 @@
 """Decides whether an operation may destroy something without an override.
 
-`--yes`, the API and timers read no warning, so a warning never announces the loss of the owner's data.
+Scripts, the API and timers read no warning, so a warning never announces the loss of the owner's data.
 """
 
 from collections.abc import Iterable, Sequence

@@ -76,10 +76,11 @@ class RenewalRequest:
     """Allow provd to shut down guests that cannot migrate live, to move them and to start them again."""
     window: Annotated[Window, Window.parse] | None = None
     """Start rebuilds only between these times."""
-    restore: Restore = Restore.ESSENTIALS
-    """What each node gets back."""
-    keep_root_password: bool = False
-    """Root gets its old password back. Otherwise it gets the one that is set for new hosts."""
+    restore: Restore | None = None
+    """What each node gets back. Default: `everything`, or the choice of a rebuild that is not complete."""
+    keep_root_password: bool | None = None
+    """Whether root gets its old password back, or the one that is set for new hosts. Default: the old one,
+    unless provd has installed it."""
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that a dry run lists in `untested`."""
 
@@ -222,7 +223,6 @@ class Rollouts:
                 accept_untested=request.accept_untested,
                 at=change.at,
                 kind=kind,
-                unarchived={report.host_id: facts.restoration.unarchived for report, facts in checked},
                 closes_at=scheduled.closes_at if scheduled is not None else None,
                 troubles=troubles,
                 offline=scheduled.offline if scheduled is not None else (),

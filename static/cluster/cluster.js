@@ -24,7 +24,7 @@ wireForm("create-form", ({ name, subscription, test_minutes: minutes }) => {
 });
 wireForm("renew-form", ({ window, restore, restart_guests, keep_root_password }) => {
   const accepted = [...byId("checked").querySelectorAll("[name=accept_untested]:checked")].map(({ value }) => value);
-  const fields = { window, restore, restart_guests: Boolean(restart_guests), keep_root_password: Boolean(keep_root_password), accept_untested: accepted };
+  const fields = { window, restore, restart_guests: Boolean(restart_guests), keep_root_password: keep_root_password ? undefined : false, accept_untested: accepted };
   return check("/api/cluster/renewal", "renew-form", fields, refresh);
 });
 wireForm("confirm-form", () => confirmed());

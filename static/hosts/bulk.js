@@ -99,7 +99,7 @@ async function checkAll() {
     for (let id = waiting.shift(); id !== undefined; id = waiting.shift()) {
       let goes = false;
       try {
-        const preflight = await post(`/api/hosts/${id}/rebuild?dry_run=true`, { cluster_password: password(), keep_root_password: true });
+        const preflight = await post(`/api/hosts/${id}/rebuild?dry_run=true`, { cluster_password: password() });
         if (mine !== run) return;
         goes = judge(id, preflight);
       } catch (problem) {
@@ -125,7 +125,7 @@ async function rebuild({ typed, cluster_password: secret, test_minutes: minutes,
   if (typed.trim() !== confirmation()) {
     throw new Problem(0, `Type “${confirmation()}” to confirm.`, "typed");
   }
-  const request = { cluster_password: secret || undefined, test_minutes: Number(minutes), trust_first_machine: Boolean(trust), keep_root_password: true };
+  const request = { cluster_password: secret || undefined, test_minutes: Number(minutes), trust_first_machine: Boolean(trust) };
   let begun = 0;
   let id;
   while ((id = allowed.shift()) !== undefined) {

@@ -35,8 +35,7 @@ export function wireRebuild(id) {
   // A refresh can move the button into the menu.
   byId("main").addEventListener("click", ({ target }) => {
     if (!target.closest("#open-rebuild")) return;
-    choices = { restore: byId("rebuild-restore")?.value ?? dialog.dataset.restore, keep_root_password: true };
-    choices.back_up_guests = byId("rebuild-back-up")?.checked;
+    choices = { restore: choices.restore, back_up_guests: byId("rebuild-back-up")?.checked };
     if (dialog.dataset.drain) Object.assign(choices, { drain: true, restart_guests: true });
     check();
   });

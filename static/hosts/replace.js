@@ -27,7 +27,7 @@ function requestOf(form) {
     restore_guests: data.getAll("restore_guests").map(Number),
     accept_untested: data.getAll("accept_untested"),
     start_as_before: form.elements.start_as_before?.checked ?? true,
-    keep_root_password: form.elements.keep_root_password?.checked ?? true,
+    keep_root_password: form.elements.keep_root_password?.checked,
     ...Object.fromEntries(["old_system_is_off", "all_nodes_are_off", "lower_expected_votes"].map((name) => [name, data.has(name)])),
     ...(confirmingRescue(form) && { old_system_is_off: undefined }),
     ...(byStick() && { onto: onto(), mac: undefined, serial: undefined, server_type: undefined, disks: [] }),
@@ -112,7 +112,7 @@ export function wireReplace(id) {
       ownGuests.clear();
       hasOwnWay = false;
       showWay();
-      await check({ keep_root_password: true, start_as_before: true });
+      await check({ start_as_before: true });
       if (!hasOwnWay && "needsStick" in form().dataset) {
         byId("replace-stick").checked = true;
         showWay();

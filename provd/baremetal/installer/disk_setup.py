@@ -46,6 +46,8 @@ def disk_selector(selection: DiskSelection) -> dict[str, object]:
     """
     if selection.question:
         raise UnclearDisk(selection.question)
+    if selection.seen is None:
+        selection.check_data(selection.chosen)
     if pending := selection.pending:
         raise UnclearDisk(f"the live system has not erased {pending[0].described} yet. Reboot the machine")
     if selection.boots_original:

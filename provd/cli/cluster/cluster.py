@@ -5,7 +5,7 @@ from collections.abc import Sequence
 import click
 
 from provd.cli import views
-from provd.cli.client import Client, Json, chosen_fields
+from provd.cli.client import Client, Json
 from provd.cli.cluster.subscription import subscription_field, subscription_option
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.errors import Blocked, raise_if_blocked
@@ -27,6 +27,7 @@ from provd.cli.output import (
 )
 from provd.cli.provisioning.restore_preview import (
     keep_password_option,
+    rebuild_fields,
     restore_option,
     root_password,
     untested_option,
@@ -148,8 +149,9 @@ def renew(
         "window": window,
     }
     if keep_root_password is None and can_ask(yes) and not dry_run:
-        keep_root_password = click.confirm("Keep the root password of each node?", default=True, err=True)
-    request |= chosen_fields(
+        question = "Keep the root passwords that provd has not installed?"
+        keep_root_password = None if click.confirm(question, default=True, err=True) else False
+    request |= rebuild_fields(
         {"restore": restore, "accept_untested": accept_untested, "keep_root_password": keep_root_password}
     )
     checked = check_hosts(client, ROLLOUT, request, verbose)

@@ -7,7 +7,7 @@ from typing import Any, NoReturn
 import click
 
 from provd.cli import views
-from provd.cli.client import Client, Json, chosen_fields
+from provd.cli.client import Client, Json
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.consents import ask_consents, missing_options, to_go_on
 from provd.cli.errors import Blocked, WrongUse
@@ -31,6 +31,7 @@ from provd.cli.provisioning.restore_preview import (
     ask_root_password,
     keep_password_option,
     print_restore_preview,
+    rebuild_fields,
     restore_option,
     root_password,
     untested_option,
@@ -87,7 +88,7 @@ def rebuild_options(command: Command) -> Command:
 
 def _request(drain: bool | None, password: str | None, **others: object) -> Json:
     """Return the body of a rebuild request from the command's options."""
-    return {"drain": drain, "cluster_password": password} | chosen_fields(others)
+    return {"drain": drain, "cluster_password": password} | rebuild_fields(others)
 
 
 @click.command()
@@ -218,8 +219,7 @@ def _ask_choices(report: views.PreflightView, body: Json, options: Json) -> Json
         named = ", ".join(guest_labels(report, report.get("guests", ())))
         answers["drain"] = click.confirm(f"Migrate its guests, and bring them back: {named}?", True, err=True)
     if report.get("forecast") and "restore" not in body:
-        # Another value than that of scripts is the choice of a rebuild that is not complete.
-        default = "everything" if report["restore"] == "essentials" else report["restore"]
+        default = report["restore"]
         answers["restore"] = choose("What does it get back?", {default: RESTORES[default]} | RESTORES)
     return answers | ask_root_password(report, options)
 

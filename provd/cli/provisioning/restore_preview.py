@@ -6,14 +6,15 @@ from typing import Any, Literal
 import click
 
 from provd.cli import views
+from provd.cli.client import Json, chosen_fields
 from provd.domain.cluster.untested import Untested
 from provd.domain.provisioning.restore import Restore
 
 restore_option = click.option(
     "--restore",
     type=click.Choice([mode.value for mode in Restore]),
-    help="What a node gets back. essentials (default): what the cluster and the guests need. everything: "
-    "also added packages, users and files. clean: no old file.",
+    help="What a node gets back. everything (default): also added packages, users and files. essentials: "
+    "only what the cluster and the guests need. clean: no old file.",
 )
 
 untested_option = click.option(
@@ -26,7 +27,7 @@ untested_option = click.option(
 keep_password_option = click.option(
     "--keep-root-password/--new-root-password",
     default=None,
-    help="Whether root keeps its password. Default: ask; with --yes, it gets the one for new hosts.",
+    help="Whether root keeps its password. Default: yes, unless provd has installed that one.",
 )
 
 _LISTS: Sequence[tuple[Literal["comes_back", "changes", "archived", "lost"], str, str]] = (
@@ -50,14 +51,20 @@ def print_restore_preview(report: views.PreflightView, *, err: bool = False) -> 
             click.echo(f"  {text}", err=err)
 
 
+def rebuild_fields(options: Mapping[str, Any]) -> Json:
+    """Return the options that are set, for a request. `--new-root-password` sets its field to false."""
+    return chosen_fields(options) | {"keep_root_password": options["keep_root_password"]}
+
+
 def ask_root_password(
     report: views.PreflightView | views.ReplacementView, options: Mapping[str, Any]
 ) -> dict[str, bool]:
     """Ask whether root keeps its password, if that is possible and open. Returns the request field."""
-    is_open = report.get("root_password", {}).get("can_keep") and options["keep_root_password"] is None
-    if is_open and click.confirm(f"Keep the root password of {report['hostname']}?", default=True, err=True):
-        return {"keep_root_password": True}
-    return {}
+    password = report["root_password"]
+    if not password["can_keep"] or options["keep_root_password"] is not None:
+        return {}
+    question = f"Keep the root password of {report['hostname']}?"
+    return {"keep_root_password": click.confirm(question, default=password["is_kept"], err=True)}
 
 
 def root_password(report: views.PreflightView | views.ReplacementView) -> dict[str, list[str]]:

@@ -342,7 +342,7 @@ class Recovery:
             body |= {consent.field: True for consent in open_consents(report, body)}
         body["restore_guests"] = report["recommended_guests"]
         body["newer_replicas"] = {}  # provd has chosen these guests, so the owner has declined no replica.
-        body |= {"keep_root_password": self.keeps_password, "start_as_before": True}
+        body |= {"keep_root_password": None if self.keeps_password else False, "start_as_before": True}
         report = replace.check_replacement(self.client, path, body)
         self._show_replacement(report, body)
         if self.dry_run:

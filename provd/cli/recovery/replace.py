@@ -3,7 +3,7 @@
 import click
 
 from provd.cli import views
-from provd.cli.client import Client, Json, chosen_fields
+from provd.cli.client import Client, Json
 from provd.cli.cluster.root_login import retry_login
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.consents import (
@@ -30,6 +30,7 @@ from provd.cli.provisioning.manual_install import ask_manual_login, fingerprint_
 from provd.cli.provisioning.restore_preview import (
     ask_root_password,
     keep_password_option,
+    rebuild_fields,
     root_password,
     untested_option,
 )
@@ -139,7 +140,7 @@ def replace(
     check_way(onto, fingerprint, for_pxe=any(options[name] for name in ("mac", "serial", "disks")))
     place = f"/api/hosts/{client.host(host)['id']}"
     path = f"{place}/replace"
-    body = chosen_fields(options)
+    body = rebuild_fields(options)
     body |= login_fields(client, host, onto, fingerprint, password)
     report = check_replacement(client, path, body)
     if dry_run and output == "json":

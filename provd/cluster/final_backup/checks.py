@@ -7,8 +7,9 @@ from provd.cluster.drain.plan import plan_guests
 from provd.cluster.final_backup.plan import BackupPlan
 from provd.cluster.ok_to_stop.facts import StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replication import jobs_of
-from provd.domain.checks import Check, blocked, impossible, waiting, warning
+from provd.domain.checks import Check, impossible, waiting, warning
 from provd.domain.cluster.cluster import Guest
+from provd.domain.data_loss import Loss, Nature, check_losses
 from provd.domain.failures import NoAnswer
 from provd.domain.text.channels import use_option
 from provd.domain.text.untrusted_json import one_line
@@ -150,8 +151,7 @@ def _no_storage(plan: BackupPlan) -> tuple[str, str]:
 def left_out(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """Check what the final backups will lack. None if they lack nothing.
 
-    Lost data is a blocker, a smaller loss such as snapshots a warning. An override accepts the loss of these
-    things. It discards no guest.
+    An override accepts the loss of these things. It discards no guest.
     """
     if (plan := BackupPlan.of(stop_request, facts)) is None:
         return None
@@ -163,23 +163,29 @@ def left_out(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         and use.key != "vmstate"
         and all(volume.name != use.name for volume in plan.saved(guest))
     ]
-    notes = " ".join(_lesser_losses(plan))
-    messages = []
-    advice = []
+    losses = []
     if data:
-        messages.append(f"No backup can hold these, and they may be erased: {listed(data, 20)}.")
-        advice.append(
+        message = f"No backup can hold these, and they may be erased: {listed(data, 20)}."
+        advice = (
             "Attach or remove an unused disk. Move a directory to a data disk, and change the guest's path."
         )
+        losses.append(Loss(message, advice=advice))
     if remapped := list(_remapped_volumes(plan)):
-        messages.append(
+        message = (
             "A backup ignores the option `idmap`, so files in these volumes can lose their owners: "
             f"{listed(remapped, 20)}."
         )
-        advice.append("Move a volume with `idmap` to a data disk, or archive its files inside the container.")
-    if messages:
-        return blocked(LEFT_OUT, " ".join([*messages, notes]).rstrip(), advice=" ".join(advice))
-    return warning(LEFT_OUT, notes, advice="Save what you need of that first.") if notes else None
+        advice = "Move a volume with `idmap` to a data disk, or archive its files inside the container."
+        losses.append(Loss(message, advice=advice))
+    if names := _with_snapshots(plan):
+        message = (
+            f"These guests lose the earlier states to which they can be rolled back: {listed(names, 20)}."
+        )
+        losses.append(
+            Loss(message, advice="Delete their snapshots in Proxmox VE, or clone those that you need.")
+        )
+    losses += [Loss(note, Nature.RENEWABLE, "Save what you need of that first.") for note in _notes(plan)]
+    return check_losses(LEFT_OUT, losses)
 
 
 def _remapped_volumes(plan: BackupPlan) -> Iterator[str]:
@@ -191,13 +197,17 @@ def _remapped_volumes(plan: BackupPlan) -> Iterator[str]:
             yield from (f"{key} of {guest.vmid}" for key in keys if "idmap" in config.options(key))
 
 
-def _lesser_losses(plan: BackupPlan) -> Iterator[str]:
-    """Yield a sentence for each smaller loss: snapshots, CD images, replication jobs and excluded files."""
+def _with_snapshots(plan: BackupPlan) -> list[str]:
+    """Return the labels of the guests that lose their snapshots, or the state that they have saved."""
     lost = [use for guest in plan.guests.via_backup for use in plan.lost(guest)]
     guests = [guest for guest in plan.backed_up if plan.places.configs[guest.vmid].has_snapshots]
     guests += [use.guest for use in lost if use.key == "vmstate"]
-    if names := list(dict.fromkeys(guest.label for guest in guests)):
-        yield f"These guests lose the earlier states to which they can be rolled back: {listed(names, 20)}."
+    return list(dict.fromkeys(guest.label for guest in guests))
+
+
+def _notes(plan: BackupPlan) -> Iterator[str]:
+    """Yield a sentence for the CD images, replication jobs and excluded files that do not come back."""
+    lost = [use for guest in plan.guests.via_backup for use in plan.lost(guest)]
     if images := [f"{use.name} of {use.guest.vmid}" for use in lost if ":iso/" in use.name]:
         yield f"These CD images do not come back: {listed(images, 20)}."
     restored = {guest.vmid for guest in plan.backed_up}

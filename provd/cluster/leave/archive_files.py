@@ -17,7 +17,7 @@ from provd.store.host_os import config_backup
 
 ADVICE = (
     "Repair that, and rebuild it again. Its checks list what fits into the archive.",
-    "To rebuild it without these files, lower `proxmox.archive_limit`, or set it to 0.",
+    "To rebuild it without these files, set `proxmox.archive_limit` to 0, and override the check `settings`.",
 )
 
 

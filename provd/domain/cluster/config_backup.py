@@ -75,7 +75,8 @@ class NodeFacts:
     ceph: CephServices = CephServices()
     restore: Restore = Restore.ESSENTIALS
     """How much of the configuration backup the operator wants back."""
-    keep_root_password: bool = False
+    keep_root_password: bool | None = None
+    """Whether root gets its old password back. None: no operation has decided that."""
     guests: tuple[int, ...] = ()
     cards: dict[str, str] | None = None
     """On other hardware: the MAC address of the NIC that takes each old name."""

@@ -27,6 +27,10 @@ class Content:
 NOTHING = Content("")
 RUNNING_SYSTEM = Content("running_system")
 CEPH = Content("ceph_bluestore")
+GUEST_VOLUMES = Content("guest_volumes")
+"""The live system has found them in a volume group."""
+DATA_FILES = "data_files"
+"""The kind for a file system that was last mounted in a directory for data. That directory is its label."""
 KINDS = {
     ZFS: "ZFS pool",
     LVM: "volume group",
@@ -34,6 +38,8 @@ KINDS = {
     "linux_raid_member": "RAID",
     "unknown": "unknown data",
     CEPH.kind: "a Ceph OSD",
+    GUEST_VOLUMES.kind: "volumes of guests",
+    DATA_FILES: "the files of",
     RUNNING_SYSTEM.kind: "the running system",
 }
 

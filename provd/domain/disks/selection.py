@@ -6,9 +6,10 @@ from contextlib import suppress
 from attrs import Factory, evolve, frozen
 
 from provd.domain.baremetal.hardware import Disk
-from provd.domain.disks.contents import RUNNING_SYSTEM, in_words
+from provd.domain.disks.contents import RUNNING_SYSTEM, Content, in_words
 from provd.domain.disks.kept import DiskObstacle, NewSystem
 from provd.domain.disks.names import NameForm, form_of, is_emmc_or_sd
+from provd.domain.disks.owner_data import holds, owner_data
 from provd.domain.disks.recognition import find_again, is_called, stable_name
 from provd.domain.disks.resolution import (
     MissingDisk,
@@ -110,6 +111,8 @@ class DiskSelection:
     """Obstacles in `chosen_from` that an operator has discarded, until they are reported as blank."""
     keep: tuple[Disk, ...] = ()
     """Obstacles in `chosen_from` that an operator has accepted."""
+    accepted: tuple[Content, ...] | None = None
+    """The data that the checks have seen on these disks. provd asks about any other. None: it does not."""
 
     @classmethod
     def shown(
@@ -132,12 +135,31 @@ class DiskSelection:
 
     def targets(self, found: DiskList) -> tuple[Disk, ...]:
         """Return the disks to erase, as the list `found` has them. Raises `UnclearDisk`."""
-        if not self.chosen:
-            return self._resolve(found)
-        chosen = tuple(self._find(disk, found) for disk in self.chosen)
-        if self.is_provisional:
+        chosen = tuple(self._find(disk, found) for disk in self.chosen) or self._resolve(found)
+        if self.chosen and self.is_provisional:
             self._check_complete(chosen, found)
+        self.check_data(chosen)
         return chosen
+
+    def check_data(self, targets: Sequence[Disk]) -> None:
+        """Raise `UnclearDisk` if the disks to erase, in the order of `chosen`, hold data that nobody gave up.
+
+        A serial number gives up a disk whose contents no plan has shown.
+        """
+        if self.accepted is None or self.by_operator:
+            return
+        for disk, shown in zip(targets, self.chosen or targets, strict=True):
+            was_read = bool(self.chosen) and shown.contents is not None
+            if _is_among(disk, self.stable_names) and not was_read:
+                continue
+            held = owner_data(shown if disk.contents is None else disk)
+            if data := tuple(item for item in held if item not in self.accepted):
+                raise UnclearDisk(holds(disk, data))
+
+    @property
+    def stable_names(self) -> list[str]:
+        """Those of `names` that mean one disk in each boot: serial numbers and links."""
+        return [name for name in self.names if form_of(name) in (NameForm.SERIAL, NameForm.LINK)]
 
     @property
     def knows_kept_disks(self) -> bool:
@@ -183,10 +205,9 @@ class DiskSelection:
             raise UnclearDisk(
                 f"{disk.described} {_data(disk)}, and its name can belong to another disk at each boot"
             )
-        stable = [name for name in self.names if form_of(name) in (NameForm.SERIAL, NameForm.LINK)]
         for disk in chosen:
             is_spared = self._is_spared(disk) or (self.spares_used and not disk.blank)
-            if is_spared and not _is_among(disk, stable):
+            if is_spared and not _is_among(disk, self.stable_names):
                 raise UnclearDisk(f"{disk.described} {_data(disk)}, and the old system may have used it")
         return chosen
 
@@ -326,7 +347,16 @@ class DiskSelection:
         after = evolve(self, seen=found, current=True, erase_too=tuple(left))
         if after.question:
             return evolve(after, asked=True)
-        return after if self.chosen else evolve(after, chosen=after.erased, chosen_from=found)
+        if self.chosen:
+            return after
+        return evolve(after, chosen=after.erased, chosen_from=found).accepting(after.erased)
+
+    def accepting(self, disks: Sequence[Disk]) -> "DiskSelection":
+        """Return the selection with the data on these disks added to `accepted`."""
+        if self.accepted is None:
+            return self
+        data = (item for disk in disks for item in owner_data(disk))
+        return evolve(self, accepted=tuple(dict.fromkeys((*self.accepted, *data))))
 
     def after_answer_request(self, new_boot: str) -> "DiskSelection":
         """Return the selection after the installer requests its answer file, using the installer's disk list.

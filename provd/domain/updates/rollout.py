@@ -66,12 +66,8 @@ class RolloutNode:
     """Its last operation since the rollout started. None: it still waits."""
     failed_steps: tuple[str, ...] = ()
     """What failed without failing that rebuild. Empty once the operator has accepted it."""
-    unarchived: frozenset[str] | None = None
-    """As in `Safeguards`, by the checks at the start of the rollout."""
     is_retry: bool = False
     """An earlier attempt in this rollout has failed, or was cancelled."""
-    is_archived: bool = False
-    """Such an attempt has archived the files of its old system, and has then let it leave."""
 
     @property
     def problem(self) -> str:
@@ -103,10 +99,10 @@ class NodeOptions(Protocol):
     def restart_guests(self) -> bool: ...
 
     @property
-    def restore(self) -> Restore: ...
+    def restore(self) -> Restore | None: ...
 
     @property
-    def keep_root_password(self) -> bool: ...
+    def keep_root_password(self) -> bool | None: ...
 
     @property
     def accept_untested(self) -> tuple[Untested, ...]: ...
@@ -138,8 +134,8 @@ class Rollout:
     restart_hosts: bool = True
     """False: an update only installs."""
     shut_down_guests: bool = False
-    restore: Restore = Restore.ESSENTIALS
-    keep_root_password: bool = False
+    restore: Restore | None = None
+    keep_root_password: bool | None = None
     accept_untested: tuple[Untested, ...] = ()
     window: Window | None = None
     closes_at: datetime | None = None

@@ -27,9 +27,10 @@ def root_shell(system: SystemFiles) -> str:
     return _table(system, "etc/passwd").get("root", [""])[-1]
 
 
-def has_root_password(system: SystemFiles) -> bool:
-    """Whether the system has a password hash for root. A locked account has none."""
-    return _table(system, SHADOW).get("root", ["", ""])[1].startswith("$")
+def root_hash(system: SystemFiles) -> str:
+    """Return the hash of root's password, or an empty text. A locked account has none."""
+    password = _table(system, SHADOW).get("root", ["", ""])[1]
+    return password if password.startswith("$") else ""
 
 
 def with_root_password(old: SystemFiles, shadow: Iterable[str]) -> str:

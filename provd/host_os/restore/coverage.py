@@ -9,6 +9,7 @@ from enum import StrEnum
 
 from attrs import evolve, frozen
 
+from provd.domain.data_loss import Nature
 from provd.host_os.config_backup import paths
 from provd.host_os.config_backup.paths import FileTopic
 from provd.host_os.config_backup.read import covered
@@ -43,6 +44,14 @@ class DiskItem:
     """Whether guests depend on it, or it may be the only copy of their data."""
     lacks_room: bool = False
     """Whether it is lost only because the archive is full."""
+    is_renewable: bool = False
+    """Whether it can be downloaded or set up again, so that it is none of the owner's data."""
+    has_copy: bool = False
+    """Whether the configuration backup of a rebuild has it."""
+
+    @property
+    def nature(self) -> Nature:
+        return Nature.RENEWABLE if self.is_usual or self.is_renewable else Nature.OWN
 
 
 @frozen(kw_only=True)
@@ -65,6 +74,7 @@ MODIFIED = "changed files of packages"
 DATA = "other data on the system disk"
 MOUNTED = "data that containers mount"
 COVERED = "files on the system disk that a mount hides"
+BACKUPS = "backups"
 GUEST_DISKS = "disks of its guests, if they can migrate"
 
 _OWN = DiskItem("logs, temporary files and state of the old installation", Coverage.ARCHIVE, is_usual=True)
@@ -77,8 +87,14 @@ _UNUSED = DiskItem("disks that none of its guests uses", Coverage.LOST)
 # The first match counts. The keys of the cluster open all nodes, so provd keeps no copy.
 _PLACES: Sequence[tuple[str, DiskItem]] = (
     (r"(etc/corosync|var/lib/(pve-cluster|corosync|ceph))/.*", _CACHE),
-    (r".*/template/iso/.*", DiskItem("ISO images", Coverage.LOST)),
-    (r".*/template/cache/.*", DiskItem("container templates", Coverage.LOST)),
+    (
+        r".*/template/iso/[^/]+\.(?i:iso|img)(\.tmp[^/]*)?",
+        DiskItem("ISO images", Coverage.LOST, is_renewable=True),
+    ),
+    (
+        r".*/template/cache/[^/]+\.t(ar|gz)[^/]*",
+        DiskItem("container templates", Coverage.LOST, is_renewable=True),
+    ),
     (
         r"""(var/(cache|lib/(apt/lists|dpkg/info|dkms|lxcfs))|boot/(grub|efi|pve))/.*
         | boot/(initrd\.img|vmlinuz)-.* | (vmlinuz|initrd\.img)(\.old)?
@@ -191,7 +207,8 @@ def _classify_file(
     if setting is not None and setting.coverage is Coverage.BACK:
         return setting
     if path == PINNED_KERNEL:
-        return DiskItem(SYSTEM_SETTINGS, Coverage.BACK if plan.pinned_kernel(release) else Coverage.ARCHIVE)
+        outcome = Coverage.BACK if plan.pinned_kernel(release) else Coverage.ARCHIVE
+        return DiskItem(SYSTEM_SETTINGS, outcome, is_renewable=True)
     if path in plan.empty_directories:
         return DiskItem("empty directories", Coverage.BACK, is_usual=True)
     if any(is_below(path, directory) for directory in plan.guest_directories):
@@ -201,7 +218,7 @@ def _classify_file(
     if found.kind is FileKind.MODIFIED:
         return DiskItem(MODIFIED, Coverage.ARCHIVE)
     if found.kind is FileKind.ORPHANED:
-        return DiskItem("files of packages that no source offers", Coverage.ARCHIVE)
+        return DiskItem("files of packages that no source offers", Coverage.ARCHIVE, is_renewable=True)
     if found.kind is FileKind.SPECIAL or is_built_link(path, found):
         return _CACHE
     if found.kind is not FileKind.EMPTY_DIRECTORY and (stored := _classify_storage_file(plan, path)):
@@ -239,15 +256,18 @@ def _classify_setting(plan: RestorePlan, release: str, path: str, found: DiskFil
         is_usual=plan.is_replaced(path, release)
         or (found.kind is FileKind.FILE and not found.size and path in plan.stock),
         breaks=path.endswith(tuple(needed)) or (topic is FileTopic.KEYS and obstacle == TOO_LARGE),
+        is_renewable=topic not in (FileTopic.ADDITIONS, FileTopic.SNIPPETS, FileTopic.KEYS),
+        has_copy=not plan.is_clean and path not in plan.skipped,
     )
 
 
 def _classify_storage_file(plan: RestorePlan, path: str) -> DiskItem | None:
     """Classify a guest backup or disk image in the directory of a storage. Returns None for other files."""
     for directory in plan.storage_directories:
-        if path.startswith(f"{directory}/dump/"):
-            # The check `backups` blocks for those in /var/lib/vz.
-            return DiskItem("backups", Coverage.LOST, breaks=directory != mounts.LOCAL)
+        if re.fullmatch(rf"{re.escape(directory)}/dump/vzdump-[^/]*\.(log|notes|protected)", path):
+            return _OWN
+        if re.fullmatch(rf"{re.escape(directory)}/dump/(vzdump-[^/]*)?", path):
+            return DiskItem(BACKUPS, Coverage.LOST, breaks=directory != mounts.LOCAL)
         if re.match(rf"{re.escape(directory)}/images/\d+/", path):
             return _classify_volume(plan, directory, path) or _UNUSED
     return None
@@ -308,7 +328,7 @@ def volumes(plan: RestorePlan) -> Iterator[tuple[str, DiskItem]]:
             title = "ZFS volumes"
         else:
             title = "ZFS datasets that are not mounted"
-        other = DiskItem(title, Coverage.LOST)
+        other = DiskItem(title, Coverage.LOST, is_renewable=is_mounted == "yes")
         if _INSTALLER_DATASETS.fullmatch(name):
             item = own
         else:

@@ -21,4 +21,4 @@ async def restore_plan(context: Context) -> RestorePlan | None:
     if old is None:
         return None
     plan = reader.plan(context.host, old, backup.facts.restore, context.safeguards.archive_room)
-    return evolve(plan, keep_root_password=backup.facts.keep_root_password)
+    return evolve(plan, keep_root_password=bool(backup.facts.keep_root_password))

@@ -69,7 +69,7 @@ class RestorePlan:
     @property
     def can_keep_root_password(self) -> bool:
         """Whether provd knows the old root password. A clean system gets nothing of the old one."""
-        return not self.is_clean and accounts.has_root_password(self.old)
+        return not self.is_clean and bool(accounts.root_hash(self.old))
 
     @property
     def keeps_root_password(self) -> bool:

@@ -7,6 +7,7 @@ from contextlib import suppress
 
 from attrs import Factory, evolve, frozen
 
+from provd.domain.data_loss import Nature, needs_override
 from provd.domain.errors import Invalid
 from provd.domain.provisioning.network import Management, interfaces_file
 from provd.domain.provisioning.profile import Repositories
@@ -53,6 +54,13 @@ class PreviewItem:
     """Whether guests depend on it, or it may be the only copy of their data."""
     is_usual: bool = False
     """Whether it is routine, so that only its details list the names."""
+    nature: Nature = Nature.RENEWABLE
+    has_copy: bool = False
+
+    @property
+    def blocks(self) -> bool:
+        """Whether a rebuild needs an override for it."""
+        return self.breaks or needs_override(self.nature, has_copy=self.has_copy)
 
     @property
     def heading(self) -> str:
@@ -201,7 +209,9 @@ def _add_mounts(plan: RestorePlan, preview: RestorePreview) -> None:
             _add(preview.lost, f"{title}, because {problem}" if problem else title, targets, breaks=breaks)
 
 
-def _add_disk_items(preview: RestorePreview, items: Iterable[tuple[str, DiskItem]]) -> None:
+def _add_disk_items(
+    plan: RestorePlan, preview: RestorePreview, items: Iterable[tuple[str, DiskItem]]
+) -> None:
     """Group named files and volumes by title and outcome, and add one item per group to the preview."""
     groups: defaultdict[DiskItem, dict[str, int]] = defaultdict(dict)
     for name, item in items:
@@ -219,8 +229,11 @@ def _add_disk_items(preview: RestorePreview, items: Iterable[tuple[str, DiskItem
         title = f"{group.title}, {NO_ROOM}" if group.lacks_room else group.title
         if group.coverage is Coverage.SAVED:
             title += f", {ONLY_SAVED}"
+        # What a configuration backup lacks is gone already.
+        nature = Nature.RENEWABLE if plan.is_saved else group.nature
+        has_copy = group.has_copy or group.coverage is not Coverage.LOST
         preview.of(group.coverage).append(
-            PreviewItem(title, tuple(names), size, group.breaks, group.is_usual)
+            PreviewItem(title, tuple(names), size, group.breaks, group.is_usual, nature, has_copy)
         )
 
 
@@ -252,7 +265,7 @@ def _add_files(plan: RestorePlan, release: str, preview: RestorePreview) -> None
     visible = _by_directory({path: item for path, item in files.items() if path not in hidden})
     by_path = [(f"/{path}", item) for path, item in sorted(visible.items())]
     by_path += [(f"/{covered.on_disk(path)}", files[path]) for path in hidden]
-    _add_disk_items(preview, [*by_path, *coverage.volumes(plan)])
+    _add_disk_items(plan, preview, [*by_path, *coverage.volumes(plan)])
     preview.unarchived.update(coverage.unarchived(files))
     obstacles = {path: plan.obstacle(path, release) for path in sorted(plan.topics)}
     _add(
@@ -393,28 +406,22 @@ def _add_unmeasured(plan: RestorePlan, preview: RestorePreview) -> None:
     It may be a backup, or the data of a container.
     """
     late = plan.old.names("unmeasured")
+    nature = Nature.RENEWABLE if plan.is_saved else Nature.UNREAD
     if "sizes" in late:
         title = "more data on the system disk, which provd could not list in time (the next check is faster)"
-        preview.lost.append(PreviewItem(title, breaks=True))
+        preview.lost.append(PreviewItem(title, nature=nature))
     if "checksums" in late:
         preview.lost.append(
             PreviewItem("changes to the files of packages, which provd could not find in time")
         )
     if "provd/not-uncovered" in plan.old.entries:
-        preview.lost.append(PreviewItem(f"any {coverage.COVERED}: provd could not look there"))
+        preview.lost.append(PreviewItem(f"any {coverage.COVERED}: provd could not look there", nature=nature))
 
 
 def _add_unreadable(plan: RestorePlan, preview: RestorePreview) -> None:
     """Add to the preview, as lost, what provd cannot read through the API when it has no SSH key."""
-    unread = (
-        "snippets",
-        "key files",
-        "subuid and subgid",
-        "kernel modules",
-        "mount units",
-        "additions and data",
-    )
-    _add(preview.lost, "all that provd cannot read without an SSH key", unread)
+    unread = ("subuid and subgid", "kernel modules", "mount units", "added packages and users")
+    _add(preview.lost, "settings that provd restores only with an SSH key", unread)
     _add(
         preview.lost,
         "snippets that guests use",

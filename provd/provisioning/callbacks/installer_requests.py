@@ -58,7 +58,7 @@ from provd.proxmox.context import OperationContext
 from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.proxmox.ssh.temporary_key import KEY_LIVES
 from provd.store import hosts, operations
-from provd.store.baremetal import disk_selections, first_networks, hardware, identities
+from provd.store.baremetal import disk_selections, first_networks, hardware, identities, installed_systems
 from provd.store.database import now
 from provd.store.host_changes import MESSAGE_LIMIT, AppState, Change
 from provd.store.operations import ServedAnswer
@@ -259,6 +259,7 @@ class InstallerRequests:
             )
             hardware.keep(change.db, host.id, machine.hardware, change.at)
             identities.update(change.db, host.id, lambda known: known.after_request(machine.identity))
+            installed_systems.note_root_hash(change.db, plan.root_password_hash.reveal())
             operations.keep_answer(
                 change.db,
                 operation.id,

@@ -30,6 +30,7 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.host_os.profile.apply import HostProfiles
 from provd.provisioning.preflight.address_conflicts import AddressConflicts
+from provd.provisioning.preflight.checks.old_system import has_unread_system
 from provd.provisioning.preflight.fact_groups import (
     AddressFacts,
     ExternalInstaller,
@@ -52,7 +53,7 @@ from provd.proxmox.api.client import LoginRefused
 from provd.proxmox.read.node.machine import Machine
 from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.store import hosts, images, operations, unfinished_steps
-from provd.store.baremetal import boot_consents, hardware, identities
+from provd.store.baremetal import boot_consents, hardware, identities, installed_systems
 from provd.store.cluster import nodes as stored_nodes
 from provd.store.database import Db, Store, now
 from provd.store.host_os import config_backup
@@ -120,7 +121,9 @@ class Preflight:
         new_cluster: str = "",
         disks: tuple[str, ...] = (),
         restore: Restore | None = None,
+        keep_root_password: bool | None = None,
         future: Host | None = None,
+        reads_offline_node: bool = True,
     ) -> RebuildFacts:
         """Collect all facts that `run_checks` needs to decide whether the host can be rebuilt.
 
@@ -144,13 +147,15 @@ class Preflight:
             lambda db: self._basic_facts(db, host_id, survey, password, drain, disks, future)
         )
         node = facts.cluster_node
-        machine = await self._machine_of(node.name) if node is not None and node.online else None
+        machine = await self._read_machine(facts, reads_offline_node=reads_offline_node)
+        if machine is not None and not facts.is_online:
+            facts = evolve(facts, old_system=evolve(facts.old_system, answers_offline=True))
         if machine is not None and machine.layout is not None and machine.identity.has(host.mac):
             current_host = evolve(facts.host, layout=machine.layout)
             facts = evolve(
                 facts, host=current_host, plan=plan_or_reason(self._config, facts.server_type, current_host)
             )
-        if node is not None and node.online and facts.credentials.ssh_key:
+        if node is not None and facts.is_running_node and facts.credentials.ssh_key:
             facts = evolve(
                 facts, old_system=evolve(facts.old_system, risks=await self._reader.risks(node.name))
             )
@@ -158,7 +163,9 @@ class Preflight:
             facts = evolve(
                 facts,
                 old_system=evolve(
-                    facts.old_system, listed_backups=await self._reader.backups(node.name, password)
+                    facts.old_system,
+                    listed_backups=await self._reader.backups(node.name, password),
+                    unsaved=await self._reader.owner_data(node.name, password),
                 ),
             )
         default = self._store.read(lambda db: images.default(db, facts.product))
@@ -191,10 +198,21 @@ class Preflight:
             ),
         )
         facts = await self.stop_facts_reader.add_to(facts, facts.stop_request)
-        facts = await self._restoration.add_to(facts, restore, password)
+        facts = await self._restoration.add_to(facts, restore, password, keep_root_password)
         if self._new_node is not None:
             facts = await self._new_node.add_to(facts, password)
         return await self._with_address_conflicts(facts)
+
+    async def _read_machine(self, facts: RebuildFacts, *, reads_offline_node: bool) -> Machine | None:
+        """Read the hardware and disks of the host's node over SSH. None if it is no node, or does not answer.
+
+        A node that is offline counts only if it has the host's MAC address.
+        """
+        node = facts.cluster_node
+        if node is None or not (node.online or (reads_offline_node and has_unread_system(facts))):
+            return None
+        machine = await self._machine_of(node.name)
+        return machine if node.online or (machine and machine.identity.has(facts.host.mac)) else None
 
     async def foresee(self, host: Host, survey: Survey | NoAnswer) -> RebuildFacts:
         """Collect the facts for a what-if rebuild of a host that `survey` assumes to be dead.
@@ -311,6 +329,7 @@ class Preflight:
             old_system=OldSystemFacts(
                 awaits_old_system=unfinished_steps.RETURN_OLD_SYSTEM in unfinished_steps.steps(db, host_id),
                 has_only_failed_installations=operations.has_only_failed_installations(db, host_id),
+                may_have_been_used=installed_systems.may_have_been_used(db, host),
             ),
             pxe=PxeFacts(
                 network_confirmed=self._config.network_confirmed,

@@ -2,9 +2,8 @@
 
 from collections.abc import Mapping, Sequence
 from types import MappingProxyType
-from typing import Self
 
-from attrs import Factory, evolve, frozen
+from attrs import Factory, frozen
 
 from provd.domain.baremetal.boot_loaders import Refusal
 from provd.domain.baremetal.inspection import Inspection
@@ -24,7 +23,7 @@ from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network
 from provd.host_os.restore.address import AddressChoice
 from provd.host_os.restore.plan import RestorePlan
-from provd.host_os.restore.preview import RestorePreview
+from provd.host_os.restore.preview import PreviewItem, RestorePreview
 from provd.provisioning.preflight.address_conflicts import AddressConflict
 from provd.provisioning.preflight.first_network import simplest_uplinks
 from provd.proxmox.read.node.risks import Risks
@@ -72,7 +71,7 @@ class Peer:
 class Restoration:
     """What the new system would get from the old one."""
 
-    restore: Restore = Restore.ESSENTIALS
+    restore: Restore = Restore.EVERYTHING
     present: SystemFiles | None = None
     """The settings of the running node.
 
@@ -93,10 +92,6 @@ class Restoration:
     """Whether an unfinished operation brings the host back with the saved configuration of its cluster."""
     released_disks: tuple[str, ...] = ()
     """The names of the system disks with which an unfinished rebuild has passed the ok-to-stop gate."""
-
-    def choosing(self, *, keep_root_password: bool) -> Self:
-        """Return it with the owner's choice of the root password."""
-        return evolve(self, plan=self.plan and evolve(self.plan, keep_root_password=keep_root_password))
 
     @property
     def keeps_root_password(self) -> bool:
@@ -231,6 +226,12 @@ class OldSystemFacts:
     """What the machine has run so far, and what is at risk on it."""
 
     has_only_failed_installations: bool = False
+    may_have_been_used: bool | None = None
+    """Whether its system was ever ready or in a cluster. False: it is unfinished. None: provd knows none."""
+    answers_offline: bool = False
+    """Whether its node is offline in the cluster, but answers over SSH."""
+    unsaved: Sequence[PreviewItem] | NoAnswer = ()
+    """Without an SSH key: the owner's data on the system disks, or why provd could not list it."""
     awaits_old_system: bool = False
     """Whether an earlier rebuild has ended before its answer file, and the old system is not back."""
     is_still_node: bool = False
@@ -244,7 +245,7 @@ class OldSystemFacts:
     risks: Risks | NoAnswer | None = None
     """What the host's node reports as at risk, or why provd could not ask it.
 
-    None if it is offline, or provd has no SSH key.
+    None if it does not run, or provd has no SSH key.
     """
     disks_unread: str = ""
     """Why the running node could not tell what is on its disks."""

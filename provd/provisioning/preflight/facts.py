@@ -128,6 +128,11 @@ class RebuildFacts(StopFacts):
         return is_new and self.cluster_node is None and self.host.layout is None
 
     @property
+    def is_running_node(self) -> bool:
+        """Whether the host is a node that provd can read, even if it has lost contact with its cluster."""
+        return self.is_online or self.old_system.answers_offline
+
+    @property
     def is_first_system(self) -> bool:
         """Whether the host gets its first system, from provd or from the owner."""
         return self.is_first_installation or self.choices.is_addition

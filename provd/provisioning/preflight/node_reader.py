@@ -1,19 +1,27 @@
 """Asks a running node what its cluster does not know. Each method returns the reason if that fails."""
 
+from functools import partial
 from urllib.parse import quote
 
 import trio
 from attrs import frozen
 
-from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.data_loss import needs_override
+from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
 from provd.domain.failures import NoAnswer
+from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
+from provd.host_os.config_backup.read.collect import Detail, read_settings
+from provd.host_os.restore.plan import RestorePlan
+from provd.host_os.restore.preview import PreviewItem, forecast
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.api.responses import rows
+from provd.proxmox.api.root_shell import read_as_root
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.node.risks import Risks, parse_risks, risks_command
 
 READ_SECONDS = 15.0
+LIST_SECONDS = 90.0
 
 
 @frozen(eq=False)
@@ -33,6 +41,26 @@ class NodeReader:
             except (ClusterFailed, SshFailed) as exc:
                 return NoAnswer(str(exc))
         return NoAnswer(f"no response within {READ_SECONDS:.0f} s")
+
+    async def owner_data(self, node: str, password: Secret | None) -> list[PreviewItem] | NoAnswer:
+        """List the owner's data on the node's system disks through the API, or return why that failed.
+
+        This is for access without an SSH key, with which provd saves none of it. The API has no call that
+        lists files, so this uses its shell.
+        """
+        with trio.move_on_after(LIST_SECONDS):
+            try:
+                api = await self.connection.api_client(password)
+                if not api.is_root:
+                    return NoAnswer(f"{api.user} may not open its shell")
+                system = await read_settings(partial(read_as_root, api, node=node), Detail.SIZES)
+            except (ClusterFailed, ProfileFailed) as exc:
+                return NoAnswer(str(exc))
+            preview = await trio.to_thread.run_sync(
+                forecast, RestorePlan(system, Restore.CLEAN), system.release
+            )
+            return [item for item in preview.lost if needs_override(item.nature)]
+        return NoAnswer(f"no response within {LIST_SECONDS:.0f} s")
 
     async def backups(self, node: str, password: Secret | None) -> int | NoAnswer:
         """Count the guest backups in the node's storage `local` through the API, or return why that failed.

@@ -2,6 +2,7 @@
 
 import re
 from contextlib import suppress
+from functools import partial
 
 import trio
 from attrs import evolve, frozen
@@ -12,6 +13,9 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreError
 from provd.domain.failures import NoPlan
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.domain.operations import Outcome
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
@@ -20,14 +24,15 @@ from provd.host_os.config_backup.read.collect import Detail
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.profile import own_script
-from provd.host_os.restore import network
+from provd.host_os.restore import accounts, network
 from provd.host_os.restore.address import choose_address
 from provd.host_os.restore.plan import RestorePlan
 from provd.host_os.restore.preview import PreviewItem, RestorePreview, forecast
 from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.peer import find_peer
-from provd.store.baremetal import disk_selections
+from provd.store import operations
+from provd.store.baremetal import disk_selections, installed_systems
 from provd.store.cluster import safeguards
 from provd.store.database import Db
 from provd.store.host_os import config_backup
@@ -62,6 +67,13 @@ def _with_present_data(saved: SystemFiles, present: SystemFiles) -> SystemFiles:
     )
 
 
+def _archive_room_of(db: Db, pinned: ConfigBackup | None) -> int:
+    """Return the room of the archive that was made together with this backup."""
+    if pinned is None or pinned.operation_id is None:
+        return 0
+    return safeguards.of(db, pinned.operation_id).archive_room
+
+
 def _released_disks(db: Db, pinned: ConfigBackup | None) -> tuple[str, ...]:
     """Return the system disks that the unfinished rebuild which pinned this backup has selected.
 
@@ -73,6 +85,30 @@ def _released_disks(db: Db, pinned: ConfigBackup | None) -> tuple[str, ...]:
     return selection.names if selection is not None else ()
 
 
+def _repeated_attempt(db: Db, host: Host, pinned: ConfigBackup | None) -> ConfigBackup | None:
+    """Return the configuration backup with the choices of the attempt that a rebuild would repeat."""
+    if pinned is not None or host.state is not State.FAILED:
+        return pinned
+    last = config_backup.of_last_operation(db, host.id)
+    if last is None or last.operation_id is None:
+        return None
+    return last if operations.get(db, last.operation_id).outcome is not Outcome.DONE else None
+
+
+def with_root_password(
+    db: Db, plan: RestorePlan, wanted: bool | None, earlier: ConfigBackup | None
+) -> RestorePlan:
+    """Return the plan with the choice of root's password: the `wanted` one, or that of an `earlier` attempt.
+
+    Without either, root keeps a password that provd has not installed.
+    """
+    if wanted is None and earlier is not None and earlier.facts.restore is not Restore.CLEAN:
+        wanted = earlier.facts.keep_root_password
+    if wanted is None:
+        wanted = not installed_systems.has_installed_root_hash(db, accounts.root_hash(plan.old))
+    return evolve(plan, keep_root_password=wanted)
+
+
 @frozen(eq=False)
 class RestorationReader:
     """Reads the old system of a host, from its running node or a configuration backup."""
@@ -81,23 +117,28 @@ class RestorationReader:
     old_system: SystemReader
 
     async def add_to(
-        self, facts: RebuildFacts, restore: Restore | None, password: Secret | None
+        self,
+        facts: RebuildFacts,
+        restore: Restore | None,
+        password: Secret | None,
+        keep_root_password: bool | None = None,
     ) -> RebuildFacts:
         """Return `facts` with the old system's settings, and the plan and forecast of their restore.
 
         The settings come from the running node or a configuration backup. It also updates the host's address,
         and finds a peer for the VLAN tag. If `restore` is None, the choice of an unfinished rebuild applies,
-        or else the essentials.
+        or else everything comes back.
         """
         pinned = self.old_system.store.read(lambda db: config_backup.pinned(db, facts.host.id))
-        restore = restore or (pinned.facts.restore if pinned is not None else Restore.ESSENTIALS)
+        earlier = self.old_system.store.read(lambda db: _repeated_attempt(db, facts.host, pinned))
+        restore = restore or (earlier.facts.restore if earlier is not None else Restore.EVERYTHING)
         found = Restoration(restore=restore, script_problem=await self._script_problem(facts))
         saved = None
         found = evolve(
             found, released_disks=self.old_system.store.read(lambda db: _released_disks(db, pinned))
         )
         found = evolve(found, is_last_node=pinned is not None and pinned.facts.revival is not None)
-        if facts.cluster_node is not None and facts.cluster_node.online:
+        if facts.cluster_node is not None and facts.is_running_node:
             try:
                 with trio.fail_after(READ_SECONDS):
                     found = evolve(
@@ -128,7 +169,13 @@ class RestorationReader:
                     found = evolve(found, last_saved=await self.old_system.open(source))
         facts = self._with_newest_address(facts, found.present or saved or found.last_saved, source)
         if (old := saved or found.present) is not None and old.source:
-            plan = self.old_system.plan(facts.host, old, restore, 0 if found.present is None else None)
+            plan = self.old_system.plan(facts.host, old, restore)
+            if found.present is None:
+                room = self.old_system.store.read(lambda db: _archive_room_of(db, pinned))
+                plan = evolve(plan, archive_room=room, is_saved=True)
+            plan = self.old_system.store.read(
+                partial(with_root_password, plan=plan, wanted=keep_root_password, earlier=earlier)
+            )
             preview = await forecast_for(plan, facts)
             if pinned is not None and saved is not None and found.present is not None:
                 since = f"all changes since {pinned.taken_at:%Y-%m-%d %H:%M} UTC"

@@ -67,7 +67,7 @@ class RootPasswordView(TypedDict):
     message: str
     """Which password root has on the new system."""
     can_keep: bool
-    """`keep_root_password` in the request gives it the old one."""
+    """provd knows the old one, so `keep_root_password` in the request can choose."""
     is_kept: bool
 
 
@@ -133,7 +133,11 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
     selection = facts.disk_selection
     guests = plan_guests(facts.stop_request, facts)
     backups = BackupPlan.of(facts.stop_request, facts)
-    serials = [stable_name(disk, selection.latest.disks) for disk in selection.chosen]
+    # A serial number gives up what is on a disk, so none is offered for a disk that provd has not read.
+    serials = [
+        stable_name(disk, selection.latest.disks) if disk.system or disk.contents is not None else ""
+        for disk in selection.chosen
+    ]
     restarting = [move.guest for move in guests.moves if move.way is MigrationMode.RESTARTS]
     backed_up = guests.via_backup or immovable(facts.stop_request, facts)
     return {
@@ -185,7 +189,7 @@ def root_password_view(facts: RebuildFacts) -> RootPasswordView:
     if is_manual_install or is_kept:
         return {"message": message, "can_keep": is_kept, "is_kept": is_kept}
     if plan is not None or facts.cluster_node is not None:
-        message += f" The old one no longer works on {facts.name}."
+        message += f" No other one works on {facts.name} then."
     return {
         "message": message,
         "can_keep": plan is not None and plan.can_keep_root_password,
@@ -233,7 +237,7 @@ def forecast_view(forecast: RestorePreview, report: PreflightReport) -> Forecast
                 "title": item.heading,
                 "names": item.names,
                 "size": item.size,
-                "blocks": item.breaks,
+                "blocks": item.blocks,
                 "usual": item.is_usual,
             }
             for item in items

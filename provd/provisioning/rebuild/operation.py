@@ -30,12 +30,13 @@ from provd.provisioning.preflight.last_check import LastCheck
 from provd.provisioning.rebuild import sequence
 from provd.provisioning.rebuild.failure import explain_failure
 from provd.provisioning.rebuild.options import RebuildOptions
-from provd.provisioning.rebuild.steps import join, temporary_key
-from provd.store import hosts, images, operations
+from provd.provisioning.rebuild.steps import join, restore, temporary_key
+from provd.store import hosts, images, operations, unfinished_steps
 from provd.store.baremetal import boot_consents, disk_selections, first_networks, identities, manual_installs
 from provd.store.cluster import created_cluster, departures, node_machines, rejoins, safeguards
 from provd.store.guests import found_guests
 from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
 from provd.store.images import Image
 from provd.store.updates import pending
 from provd.system.installation import own_command
@@ -149,12 +150,26 @@ def _complete(services: Services, change: Change, host: Host, operation: Operati
         f"`{own_command('export -o known_hosts')} >> ~/.ssh/known_hosts`"
     )
     change.note(NewActivity(event=Event.HOST_KEYS_NEW, message=message, host_id=host.id))
+    if not operation.is_first_installation:
+        _note_root_password(change, host, operation)
     host = change.fact(host.id, Fact.COMPLETED, f"{operation.hostname} is {result}")
     created_cluster.finish(change.db, host.id)
     rejoins.forget(change.db, host.id)
     identities.update(change.db, host.id, HostIdentity.after_success)
     node_machines.after_erasing(change.db, host, joined=joined)
     inventory_outbox.put(change, services.config.infrastructure, host, operation)
+
+
+def _note_root_password(change: Change, host: Host, operation: Operation) -> None:
+    """Log which password root has on the new system."""
+    backup = config_backup.pinned(change.db, host.id)
+    is_kept = backup is not None and bool(backup.facts.keep_root_password)
+    if is_kept and restore.FILES.name in unfinished_steps.steps(change.db, host.id):
+        message = "root may have the password that is set in provd for new hosts until its files are restored"
+    else:
+        is_manual_install = manual_installs.of(change.db, operation.id) is not None
+        message = describe_root_password(is_manual_install=is_manual_install, is_kept=is_kept)
+    change.note(NewActivity(event=Event.HOST_ROOT_PASSWORD, message=message, host_id=host.id))
 
 
 def _expect_machine(change: Change, host: Host, operation: Operation, options: RebuildOptions) -> None:

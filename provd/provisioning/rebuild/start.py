@@ -23,12 +23,11 @@ from provd.domain.operations import (
 )
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
-from provd.domain.text.untrusted_json import one_line
-from provd.domain.text.wording import listed
-from provd.domain.updates.rollout import NodeOptions, Rollout, RolloutNode
+from provd.domain.updates.rollout import NodeOptions, Rollout
 from provd.operations.runner import Operations
 from provd.provisioning.needs_live_system import LiveImages
 from provd.provisioning.preflight.checks.ceph import runs_ceph
+from provd.provisioning.preflight.checks.disk_data import guarded_selection
 from provd.provisioning.preflight.checks.installation import accepted_boot_doubts
 from provd.provisioning.preflight.checks.network import kept_address
 from provd.provisioning.preflight.checks.new_node import takes_repository
@@ -76,9 +75,10 @@ class RebuildRequest:
     """In this rebuild, the first machine that answers with the host's MAC address joins the cluster without a
     confirmation. A machine with another serial number than the known one is still refused."""
     restore: Restore | None = None
-    """What a node gets back. Default: `essentials`, or the choice of a rebuild that is not complete."""
-    keep_root_password: bool = False
-    """Root gets its old password back. Otherwise it gets the one that is set for new hosts."""
+    """What a node gets back. Default: `everything`, or the choice of a rebuild that is not complete."""
+    keep_root_password: bool | None = None
+    """Whether root gets its old password back, or the one that is set for new hosts. Default: the old one,
+    unless provd has installed it."""
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that a dry run lists in `untested`."""
 
@@ -118,13 +118,9 @@ class RebuildStarter:
             keep_entry=request.keep_entry,
             disks=request.disks,
             restore=request.restore,
+            keep_root_password=request.keep_root_password,
         )
-        restoration = facts.restoration.choosing(keep_root_password=request.keep_root_password)
-        facts = evolve(
-            facts,
-            restoration=restoration,
-            choices=evolve(facts.choices, accept_untested=request.accept_untested),
-        )
+        facts = evolve(facts, choices=evolve(facts.choices, accept_untested=request.accept_untested))
         return run_checks(facts), facts
 
     def require_test(self, host_id: HostId) -> None:
@@ -133,12 +129,11 @@ class RebuildStarter:
         self.app_state.store.read(lambda db: self.live_images.require_test(db, host))
 
     async def start(
-        self, host_id: HostId, request: RebuildRequest, by: str, rollout_node: RolloutNode | None = None
+        self, host_id: HostId, request: RebuildRequest, by: str, *, in_rollout: bool = False
     ) -> Operation:
         """Run the preflight checks, and start the rebuild unless a check blocks and is not overridden.
 
-        `rollout_node` is the host's entry in a rollout, whose checks may have promised an archive. Raises
-        `BlockedByChecks`, `Invalid` for a wrong request, and `Conflict` if the host is busy.
+        Raises `BlockedByChecks`, `Invalid` for a wrong request, and `Conflict` if the host is busy.
         """
         host = self.app_state.host(host_id)
         if request.force not in (None, host.hostname):
@@ -151,7 +146,7 @@ class RebuildStarter:
                 "cluster_password",
             )
         report, facts = await self.check(host_id, request)
-        if rollout_node is not None:
+        if in_rollout:
             await self._require_same_system(facts)
         unseen = _has_unseen_blocker(request, report)
         report.raise_if_blocked(
@@ -159,8 +154,6 @@ class RebuildStarter:
             override="" if unseen else f'"force": "{host.hostname}"',
             then="Check again." if unseen else "",
         )
-        if rollout_node is not None:
-            _require_archive(facts, rollout_node)
         options = options_of(request, report, facts)
         operation = await self.operations.start(host_id, Kind.REBUILD, by, options)
         if request.cluster_password is not None:
@@ -192,31 +185,7 @@ class RebuildStarter:
 
     async def start_node(self, host_id: HostId, by: str, options: Rollout) -> Operation:
         """Start the rebuild of one node of a rollout, with the rollout's options."""
-        [entry] = [node for node in options.nodes if node.host_id == host_id]
-        return await self.start(host_id, _node_request(options), by, entry)
-
-
-def _require_archive(facts: RebuildFacts, entry: RolloutNode) -> None:
-    """Raise `Conflict` if provd can no longer archive all files of the node that the rollout has promised.
-
-    The archives of the nodes before it may have filled provd's disk.
-    """
-    announced = entry.unarchived
-    now = facts.restoration.unarchived
-    is_gone = not facts.is_online
-    if announced is None or (entry.is_archived and is_gone):
-        return
-    if facts.restoration.present is None:
-        raise Conflict(
-            f"provd cannot read the files of {facts.name} for their archive. Bring it back into the cluster, "
-            "or rebuild it by itself to accept the loss"
-        )
-    if now is None or now - announced:
-        names = listed([one_line(f"/{path}") for path in sorted(now - announced)]) if now else "its files"
-        raise Conflict(
-            f"the archive of {facts.name} no longer has room for {names}. Make room on provd's disk, "
-            "or rebuild it by itself to accept the loss"
-        )
+        return await self.start(host_id, _node_request(options), by, in_rollout=True)
 
 
 def _node_request(options: NodeOptions) -> RebuildRequest:
@@ -244,7 +213,7 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: RebuildF
         test_minutes=request.test_minutes,
         trust_first_machine=request.trust_first_machine,
         layout=facts.host.layout,
-        system_disks=facts.disk_selection,
+        system_disks=guarded_selection(facts),
         kept_address=kept_address(facts),
         adds_storage=adds_storage(facts),
         takes_repository=takes_repository(facts),

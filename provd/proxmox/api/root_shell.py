@@ -6,10 +6,11 @@ termproxy 1.1 defines the messages: `0:LENGTH:DATA` is typed into the terminal.
 
 import gzip
 import re
-from base64 import b64decode, encodebytes
+from base64 import b64decode, b64encode, encodebytes
 from contextlib import suppress
+from functools import partial
 from importlib.resources import files
-from urllib.parse import urlencode
+from urllib.parse import quote, urlencode
 
 import trio
 
@@ -43,13 +44,15 @@ _CONTROLS = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|\r")
 _PACKED = files(__package__).joinpath("packed.sh").read_text()
 
 
-async def read_as_root(api: ApiClient, command: str) -> Completed:
-    """Run a long or slow command in the node's web shell, and return all its output and errors.
+async def read_as_root(api: ApiClient, command: str, stdin: bytes = b"", *, node: str = "") -> Completed:
+    """Run a long or slow command in a web shell, and return all its output and errors.
 
-    Raises `ClusterFailed`.
+    It runs on `node`, or else on the one that serves the API. Raises `ClusterFailed`.
     """
+    if stdin:
+        command = f"printf %s {b64encode(stdin).decode()} | base64 -d | {command}"
     packed = encodebytes(gzip.compress(command.encode())).decode()
-    done = await run_as_root(api, shell(_PACKED, packed), READ_SECONDS)
+    done = await run_as_root(api, shell(_PACKED, packed), READ_SECONDS, node)
     try:
         stdout, stderr = (b64decode(part, validate=True) for part in done.stdout.split(","))
     except ValueError as exc:
@@ -61,27 +64,30 @@ async def read_as_root(api: ApiClient, command: str) -> Completed:
     )
 
 
-async def run_as_root(api: ApiClient, command: str, seconds: float | None = None) -> Completed:
+async def run_as_root(
+    api: ApiClient, command: str, seconds: float | None = None, node: str = ""
+) -> Completed:
     """Run a command in the node's web shell, and return its exit status and the last line of its output.
 
     A terminal takes no control characters, and lines of at most 4095 bytes. If it closes early, the command
     runs again. Raises `ClusterFailed`.
     """
+    run_once = partial(_run_once, api, node or api.node_name, command, seconds or SECONDS)
     for _ in range(ATTEMPTS - 1):
         with suppress(HTTPError):
-            return await _run_once(api, command, seconds or SECONDS)
+            return await run_once()
     try:
-        return await _run_once(api, command, seconds or SECONDS)
+        return await run_once()
     except HTTPError as exc:
         raise ClusterFailed(f"the shell of {api.name} failed: {describe_failure(exc)}") from exc
 
 
-async def _run_once(api: ApiClient, command: str, seconds: float) -> Completed:
+async def _run_once(api: ApiClient, node: str, command: str, seconds: float) -> Completed:
     """Open a web shell and run the command in it.
 
     Raises `HTTPError` if the terminal is closed early, and `ClusterFailed`.
     """
-    path = f"/nodes/{api.node_name}"
+    path = f"/nodes/{quote(node, safe='')}"
     asked = f"{api.name}{path}/termproxy"
     match read_response(await api.send("POST", f"{path}/termproxy"), asked):
         case {"user": str(user), "ticket": str(ticket), "port": int() | str() as port}:

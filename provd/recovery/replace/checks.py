@@ -39,7 +39,7 @@ from provd.recovery.replace.lost_settings import as_sentence
 QUORUM = "quorum"
 _BY_SERIAL = "Name the new system disk by its serial number."
 
-_RUNNING_NODE = frozenset({"disks", "settings", protected_volumes.NAME})
+_RUNNING_NODE = frozenset({"disks", "data", "system", "settings", protected_volumes.NAME})
 """The checks of a rebuild that need a running node."""
 
 

@@ -36,7 +36,7 @@ from provd.provisioning.manual_install.target import ManualInstallReader, Manual
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.preflight.facts import RebuildFacts
-from provd.provisioning.preflight.restore_facts import forecast_for
+from provd.provisioning.preflight.restore_facts import forecast_for, with_root_password
 from provd.proxmox.read.probe import ClusterObservation, run_on
 from provd.recovery.replace.facts import OtherMachine, ReplacementFacts, ReplaceRequest
 from provd.store import hosts
@@ -139,7 +139,9 @@ class ReplacementReader:
             candidate = read(partial(_candidate_of, target, host, request, old))
         cards = _cards(request, candidate, old, old_nics)
         if assumed is None:
-            facts = await self.preflight.collect(host_id, request.cluster_password, drain=False, future=host)
+            facts = await self.preflight.collect(
+                host_id, request.cluster_password, drain=False, future=host, reads_offline_node=False
+            )
         else:
             facts = await self.preflight.foresee(host, assumed)
         # The address is always set, because another NIC would get another one from DHCP.
@@ -164,6 +166,12 @@ class ReplacementReader:
                 facts.cluster_node.links if facts.cluster_node is not None else backup.facts.membership.links
             )
             plan = evolve(self.old_system.plan(new_host, mapped, restore, archive_room=0), is_saved=True)
+            wanted = request.keep_root_password if target is None else False
+            plan = read(
+                partial(
+                    with_root_password, plan=plan, wanted=wanted, earlier=backup if backup.pinned else None
+                )
+            )
             restoration = Restoration(
                 restore=restore,
                 plan=plan,
@@ -171,8 +179,7 @@ class ReplacementReader:
                 links=links,
                 script_problem=facts.restoration.script_problem,
             )
-            keeps = request.keep_root_password and target is None
-            newcomer = evolve(newcomer, restoration=restoration.choosing(keep_root_password=keeps))
+            newcomer = evolve(newcomer, restoration=restoration)
         found = ReplacementFacts(
             request=request,
             move=move,

@@ -68,8 +68,9 @@ class ReplaceRequest:
     """The ID of the configuration backup to restore. Default: the newest."""
     restore: Restore | None = None
     """What the node gets back. Default: `everything`, or the choice of an attempt that is not complete."""
-    keep_root_password: bool = False
-    """Root gets its old password back. Otherwise it gets the one that is set for new hosts."""
+    keep_root_password: bool | None = None
+    """Whether root gets its old password back, or the one that is set for new hosts. Default: the old one,
+    unless provd has installed it."""
     accept_untested: tuple[Untested, ...] = ()
     force: tuple[str, ...] = ()
     """The names of blocked checks to override."""

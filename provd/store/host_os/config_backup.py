@@ -210,6 +210,11 @@ def taken_by(db: Db, operation_id: OperationId) -> ConfigBackup | None:
     return _newest(db, "operation_id = ?", operation_id)
 
 
+def of_last_operation(db: Db, host_id: HostId) -> ConfigBackup | None:
+    """Return the newest backup that an operation has taken of this host, or None."""
+    return _newest(db, "host_id = ? AND operation_id NOTNULL", host_id)
+
+
 def _newest(db: Db, condition: str, value: int) -> ConfigBackup | None:
     return next(iter(_select(db, condition, value)), None)
 

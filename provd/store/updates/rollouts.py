@@ -1,10 +1,9 @@
 """Rollouts in the cluster: their hosts in order, each with its last operation since the rollout started."""
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from datetime import datetime
 from itertools import takewhile
-from types import MappingProxyType
 
 from provd.domain.cluster.untested import Untested
 from provd.domain.errors import Conflict
@@ -29,12 +28,11 @@ def start(
     window: Window | None,
     at: datetime,
     kind: Kind = Kind.REBUILD,
-    restore: Restore = Restore.ESSENTIALS,
+    restore: Restore | None = None,
     accept_untested: Sequence[Untested] = (),
-    keep_root_password: bool = False,
+    keep_root_password: bool | None = None,
     restart_hosts: bool = True,
     shut_down_guests: bool = False,
-    unarchived: Mapping[HostId, frozenset[str] | None] = MappingProxyType({}),
     closes_at: datetime | None = None,
     troubles: frozenset[str] = frozenset(),
     offline: Sequence[str] = (),
@@ -68,12 +66,9 @@ def start(
         ),
     )
     db.executemany(
-        "INSERT INTO renewal_hosts (renewal_id, position, host_id, unarchived, since_operation)"
-        " SELECT ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
-        [
-            (cursor.lastrowid, position, host_id, set_to_json(unarchived.get(host_id)))
-            for position, host_id in enumerate(host_ids)
-        ],
+        "INSERT INTO renewal_hosts (renewal_id, position, host_id, since_operation)"
+        " SELECT ?, ?, ?, coalesce(max(id), 0) FROM operations",
+        [(cursor.lastrowid, position, host_id) for position, host_id in enumerate(host_ids)],
     )
     for host_id in host_ids:
         baselines.put_for_rollout(db, hosts.get(db, host_id))
@@ -107,13 +102,10 @@ def _rollout_nodes(db: Db, rollout_id: int, kind: Kind) -> list[RolloutNode]:
                SELECT id, host_id FROM operations
                 WHERE kind IN (:kind, :retry)
                   AND started_at >= (SELECT started_at FROM renewals WHERE id = :renewal))
-           SELECT host_id, accepted_operation, unarchived,
+           SELECT host_id, accepted_operation,
                   (SELECT max(id) FROM operations WHERE host_id = one.host_id AND id > since_operation
                       AND kind IN (:kind, :retry)) AS operation_id,
-                  (since_operation, host_id) IN attempts AS is_retry,
-                  host_id IN (SELECT host_id FROM attempts JOIN steps ON operation_id = id
-                               WHERE name IN ('archive', 'release') AND outcome = 'done'
-                               GROUP BY id HAVING count(*) = 2) AS is_archived
+                  (since_operation, host_id) IN attempts AS is_retry
              FROM renewal_hosts AS one WHERE renewal_id = :renewal ORDER BY position""",
         {"kind": kind, "retry": Kind.REJOIN if kind is Kind.REBUILD else kind, "renewal": rollout_id},
     ).fetchall()
@@ -122,9 +114,7 @@ def _rollout_nodes(db: Db, rollout_id: int, kind: Kind) -> list[RolloutNode]:
             host_id=HostId(row["host_id"]),
             hostname=hosts.get(db, HostId(row["host_id"])).hostname,
             operation=operations.get(db, row["operation_id"]) if row["operation_id"] else None,
-            unarchived=set_from_json(row["unarchived"]),
             is_retry=bool(row["is_retry"]),
-            is_archived=bool(row["is_archived"]),
             failed_steps=()
             if row["operation_id"] in (None, row["accepted_operation"])
             else _failed_steps(db, row["host_id"], row["operation_id"]),

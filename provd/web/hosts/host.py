@@ -15,7 +15,6 @@ from provd.domain.operations import Kind, Operation
 from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.products import Product
-from provd.domain.provisioning.restore import Restore
 from provd.domain.text.labels import BOOT_MODES
 from provd.domain.text.wording import ending
 from provd.parts import Parts
@@ -93,7 +92,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         return page.draw(
             **rebuild_dialog(parts, host),
             machines=undecided_machines(parts, host.id),
-            restore=_preselected_restore(parts, host),
             snapshots=config_backups_view(parts, host),
             leftovers=unfinished_steps_view(parts, host),
             going_home=return_card(parts, host),
@@ -235,12 +233,3 @@ def notes_of(db: Db, everyone: Sequence[Host]) -> dict[HostId, str]:
 
 def _describe_ending(operation: Operation) -> str:
     return f"{operation.noun} {ending(operation.outcome, lasting_detail(operation))}"
-
-
-def _preselected_restore(parts: Parts, host: Host) -> Restore:
-    """Return what the rebuild dialog preselects to restore: an earlier attempt's choice, or else everything.
-
-    Another attempt keeps the choice of the first, because the old system may not be trusted.
-    """
-    pinned = parts.store.read(lambda db: config_backup.pinned(db, host.id))
-    return pinned.facts.restore if pinned is not None else Restore.EVERYTHING

@@ -40,8 +40,8 @@ _STATES = (
 )
 """The warnings about how an operation has left its host. A later operation can change that."""
 _INVENTORY = (Event.INVENTORY_SKIPPED, Event.INVENTORY_PENDING)
-RESULT_EVENTS = (*_FINDINGS, *_STATES, *_INVENTORY, Event.CLUSTER_REPLICATION)
-"""The events whose warnings outlast an operation. The others, such as a slow boot, end with its success."""
+RESULT_EVENTS = (*_FINDINGS, *_STATES, *_INVENTORY, Event.CLUSTER_REPLICATION, Event.HOST_ROOT_PASSWORD)
+"""The events whose lines outlast an operation. The others, such as a slow boot, end with its success."""
 
 
 @frozen
@@ -76,8 +76,14 @@ def result_of(
     elif any(logged.values()):
         title += ", with warnings"
     holds = problems | logged
+    password = "".join(
+        f"On the new system, {line.message}." for line in lines if line.event == Event.HOST_ROOT_PASSWORD
+    )
     return OperationResult(
-        title, [text for text in holds if holds[text]], earlier=[text for text in holds if not holds[text]]
+        title,
+        [text for text in holds if holds[text]],
+        "" if since.is_superseded else password,
+        earlier=[text for text in holds if not holds[text]],
     )
 
 

@@ -148,7 +148,7 @@ def rollout_view(parts: Parts) -> RenewalView | None:
         "restart_guests": rollout.restart_guests,
         "restart_hosts": rollout.restart_hosts,
         "shut_down_guests": rollout.shut_down_guests,
-        "restore": rollout.restore,
+        "restore": rollout.restore or Restore.EVERYTHING,
         "accept_untested": rollout.accept_untested,
         "paused": rollout.paused or None,
         "waiting": (rollout.active and not rollout.paused and parts.updates.rollouts.wait.reason) or None,

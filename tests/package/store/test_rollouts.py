@@ -107,14 +107,6 @@ def attempt(db, kind, outcome, *done):
     operations.close(db, operation.id, outcome, Reason(), now())
 
 
-def test_an_archive_counts_only_if_the_node_has_not_worked_on(db):
-    renew_first(db)
-    attempt(db, Kind.REBUILD, Outcome.CANCELLED, "archive")
-    assert not rollouts.latest(db).nodes[0].is_archived
-    attempt(db, Kind.REBUILD, Outcome.CANCELLED, "archive", "release")
-    assert rollouts.latest(db).nodes[0].is_archived
-
-
 def test_cancelled_attempts_stay_unverified_until_the_owner_has_seen_a_result(db):
     renew_first(db, kind=Kind.UPDATE)
     for outcome, done, count in [

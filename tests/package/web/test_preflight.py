@@ -45,7 +45,7 @@ credentials: {{root_password_hash: "$6$salt${hash}"{password}}}
 """
 TYPES = """
 server_types:
-  compute: {display_name: Small, boot_disk: /dev/nvme0n1, hostname_prefix: pve}
+  compute: {display_name: Small, boot_disk: S6B0001, hostname_prefix: pve}
 """
 
 
@@ -119,7 +119,7 @@ async def test_a_preflight_changes_nothing(lab: World) -> None:
     host = await lab.register("pve9")
     view = await lab.observe(host)
     assert view["verdict"] == "warning"
-    assert view["erases"] == ["/dev/nvme0n1"]
+    assert view["erases"] == ["S6B0001"]
     assert {"name", "result", "message", "evidence", "advice", "overridable"} <= view["checks"][0].keys()
     assert of(view, "cluster")["result"] == "ok"
     assert "3 of 4 votes" in of(view, "joining")["evidence"]
@@ -138,7 +138,7 @@ async def test_a_node_with_guests_is_not_rebuilt(lab: World) -> None:
     assert status == 409
     assert "guests" in problem["detail"]
     assert '`"force": "pve3"`. That discards VM 101' in problem["detail"]
-    assert [check["name"] for check in problem["checks"]] == ["guests"]
+    assert [check["name"] for check in problem["checks"]] == ["system", "guests"]  # It has no files to list.
     status, problem = await lab.rebuild(host, force="pve4")
     assert status == 422
     assert problem["field"] == "force"

@@ -281,7 +281,15 @@ class Server:
         accept = b64encode(hashlib.sha1(key + b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11").digest()).decode()
         headers = [("Upgrade", "websocket"), ("Connection", "upgrade"), ("Sec-WebSocket-Accept", accept)]
         await stream.send_all(http.send(h11.InformationalResponse(status_code=101, headers=headers)) or b"")
-        await serve_terminal(stream, http.trailing_data[0], self.view().machine.root)
+        # For the shell of another node, termproxy logs in there over SSH.
+        view = self.view()
+        node = request.target.decode().partition("/nodes/")[2].partition("/")[0]
+        root = (
+            view.machine.root
+            if node == view.node
+            else Path(view.cluster.read().nodes[node].root or "/nonexistent")
+        )
+        await serve_terminal(stream, http.trailing_data[0], root)
 
     async def respond_in_task(
         self, method: bytes, target: bytes, fields: Headers, body: bytes

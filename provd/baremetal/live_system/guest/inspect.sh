@@ -31,12 +31,22 @@ wait_for_disks() {
 
 # LVM keeps the versions of its metadata as text at the start of a physical volume. The newest one counts.
 # Those of a removed group stay there too, and each group numbers its own.
+# Prints the name of the group, and on a second line `guest_volumes` if it has some. The versions are in a ring,
+# so the last one can continue before the first.
 volume_group_on() {
     dd if="/dev/$1" bs=1M count=1 2>/dev/null | tr '\0' '\n' |
         awk '/ [{]$/ { name = $1 } /^id = / { id = $3 }
-            /^seqno = / { group = id; if ($3 > seqno[id]) { seqno[id] = $3; names[id] = name }; if (!time) last = id }
+            /^seqno = / { group = id; version = $3; if ($3 > seqno[id]) { seqno[id] = $3; names[id] = name }; if (!time) last = id }
+            /^(vm|base)-[0-9]+-[^ ]+ [{]$/ { guests[group " " version] = 1 }
             /^creation_time = / && group != "" && $3 >= time { time = $3; last = group }
-            END { print names[last] }'
+            END { print names[last]; newest = last " " seqno[last]
+                if (guests[newest] || (guests[" "] && newest == group " " version)) print "guest_volumes" }'
+}
+
+# The superblock of ext2 to ext4 has the directory on which it was last mounted.
+data_files_on() {
+    directory=$(dd if="/dev/$1" bs=8 skip=145 count=8 2>/dev/null | tr '\0' '\n' | head -n 1)
+    case $directory in /mnt/?* | /media/?* | /srv* | /data*) echo "data_files $directory" ;; esac
 }
 
 # is_unused_at NAME SECTOR: drives return only zeros or only ones for a MiB that was never written.
@@ -53,6 +63,7 @@ signature_of() {
         echo "$kind $(volume_group_on "$1")"
     elif [ -n "$kind" ]; then
         echo "$kind $(sed -n 's/^LABEL=//p' /tmp/signature)"
+        case $kind in ext[234]) data_files_on "$1" ;; esac
         [ "$kind" != zfs_member ] || ! grep -qx LABEL=rpool /tmp/signature || pool_member "/dev/$1" >>/tmp/root-pool
     elif ! is_unused_at "$1" 0 || ! is_unused_at "$1" $(($2 > 2048 ? $2 - 2048 : 0)); then
         grep -q ^PTTYPE= /tmp/signature && echo partitions || echo unknown

@@ -1,37 +1,84 @@
 """Whether provd could read the system of a node, and what would be erased with it."""
 
 from provd.domain.baremetal.identity import Identity
-from provd.domain.checks import Check, blocked, ok, unknown, warning
+from provd.domain.checks import Check, blocked, ok
 from provd.domain.cluster.cluster import Survey
+from provd.domain.data_loss import Loss, Nature, check_losses
 from provd.domain.failures import NoAnswer
+from provd.domain.provisioning.products import Product
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import listed
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.proxmox.read.node.machine import RUNNING_SYSTEM
 from provd.proxmox.read.node.risks import Risks
 
+CONNECT = "Run `provd cluster connect`, so that provd can save and restore it."
+ERASE_ANYWAY = "To erase it unread, copy what you need, and override this check."
+
+
+def has_unread_system(facts: RebuildFacts) -> bool:
+    """Whether the host is no running node, and has a system that may hold data of which provd has no copy.
+
+    A rebuild has saved a system that it has disabled, and an unfinished installation has run no guest.
+    """
+    old = facts.old_system
+    if facts.is_running_node or old.awaits_old_system or facts.manual_install is not None:
+        return False
+    return facts.cluster_node is not None if old.may_have_been_used is None else old.may_have_been_used
+
 
 def system(facts: RebuildFacts) -> Check | None:
-    """Check that provd could read from the running node what a rebuild would erase."""
-    if facts.cluster_node is None:
+    """Check that provd could read the system that a rebuild would erase."""
+    if has_unread_system(facts):
+        return check_losses("system", [_unread(facts)])
+    if not facts.is_running_node:
         return None
-    if not facts.cluster_node.online:
-        message = f"{facts.name} is offline, so provd cannot look for backups and key files on its disks."
-        advice = f"If it still starts, start it and check again. If it is dead, replace it. {MAY_STAY_OFF}."
-        return warning("system", message, advice=advice)
     if not facts.credentials.ssh_key:
-        message = f"Without an SSH key, provd cannot look for key files of encrypted disks on {facts.name}."
-        return warning("system", message, advice="Run `provd cluster connect`.")
+        return _without_key(facts)
     if facts.old_system.risks is None:
         return None
     if problem := _why_incomplete(facts, facts.old_system.risks):
-        return unknown(
-            "system",
+        loss = Loss(
             f"provd could not read what a rebuild of {facts.name} would erase: {problem}.",
-            "disks, backups, key files and Ceph services are read over SSH",
+            Nature.UNREAD,
             "Run `provd cluster check`, and check again.",
+            "disks, backups, key files and Ceph services are read over SSH",
         )
+        return check_losses("system", [loss])
     return ok("system", f"provd has read the running system of {facts.name}.")
+
+
+def _unread(facts: RebuildFacts) -> Loss:
+    """Describe the system of a host that provd cannot reach, and how provd could read it."""
+    name = facts.name
+    if facts.cluster_node is not None:
+        connect = "" if facts.credentials.ssh_key else ", run `provd cluster connect`,"
+        return Loss(
+            f"{name} is offline, so provd cannot see what a rebuild would erase.",
+            Nature.UNREAD,
+            f"If it still starts, start it{connect} and check again. If it is dead, run "
+            f"`provd host replace {facts.host.hostname}`, which restores its settings. {MAY_STAY_OFF}.",
+        )
+    if isinstance(facts.survey, NoAnswer):
+        advice = "Run `provd cluster check`, and check again."
+    elif facts.lookup.survey is None and facts.product is Product.PVE:
+        advice = f"To let provd read it, run `provd cluster connect` with its address. {ERASE_ANYWAY}"
+    else:
+        advice = f"provd reads only the nodes of its cluster. {ERASE_ANYWAY}"
+    message = f"provd cannot read the system of {name}. A rebuild would erase its guests, backups and files."
+    return Loss(message, Nature.UNREAD, advice)
+
+
+def _without_key(facts: RebuildFacts) -> Check | None:
+    """Check that a node has none of the owner's data, because provd cannot save that without an SSH key."""
+    unsaved = facts.old_system.unsaved
+    if isinstance(unsaved, NoAnswer):
+        message = f"Without an SSH key, provd could not list the files of {facts.name}."
+        return check_losses("system", [Loss(message, Nature.UNREAD, CONNECT, unsaved.reason)])
+    losses = [
+        Loss(f"Without an SSH key, this would be lost. {item}.", item.nature, CONNECT) for item in unsaved
+    ]
+    return check_losses("system", losses) or ok("system", f"provd found none of your data on {facts.name}.")
 
 
 def unknown_system(facts: RebuildFacts) -> Check | None:

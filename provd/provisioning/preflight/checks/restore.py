@@ -1,9 +1,11 @@
 """What a rebuild brings back, changes and loses."""
 
-from provd.domain.checks import Check, blocked, ok, unknown, warning
+from provd.domain.checks import Check, blocked, ok, warning
+from provd.domain.data_loss import Loss, Nature, check_losses
 from provd.domain.failures import NoPlan
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import size
+from provd.host_os.restore.coverage import BACKUPS
 from provd.host_os.restore.preview import PreviewItem, RestorePreview
 from provd.provisioning.preflight.checks import layout
 from provd.provisioning.preflight.checks.network import kept_address
@@ -58,13 +60,14 @@ def _installer_forecast(facts: RebuildFacts) -> RestorePreview:
 def settings(facts: RebuildFacts) -> Check | None:
     """Check which settings and data of the old system would be lost.
 
-    It blocks if guests or the cluster need them.
+    It blocks if guests or the cluster need them, or if the owner's data gets no copy.
     """
     forecast = rebuild_forecast(facts)
     restoration = facts.restoration
-    if restoration.unread and restoration.restore is not Restore.CLEAN:
-        message = f"provd could not read the settings of {facts.name}, so they would be lost."
-        return unknown("settings", message, restoration.unread, "Check again, or choose a clean system.")
+    if restoration.unread and (facts.is_running_node or restoration.restore is not Restore.CLEAN):
+        message = f"provd could not read the settings and files of {facts.name}, so they would be lost."
+        advice = "Check again" + ("." if facts.is_running_node else ", or choose a clean system.")
+        return check_losses("settings", [Loss(message, Nature.UNREAD, advice, restoration.unread)])
     if (unused := restoration.unused) is not None:
         message = (
             f"{facts.name} is no longer in the cluster. A rebuild does not restore the settings that provd "
@@ -76,17 +79,26 @@ def settings(facts: RebuildFacts) -> Check | None:
         return warning("settings", message, advice=advice)
     if forecast is None:
         return None
-    advice = "Copy what you need to another disk."
-    if restoration.unarchived:
-        room = size(restoration.archive_room)
-        advice += f" The archive has {room}: raise `proxmox.archive_limit`, or make room on provd's disk."
-    if not facts.credentials.ssh_key:
-        advice += " provd restores more after `provd cluster connect`."
-    elif restoration.plan is not None and restoration.restore is not Restore.EVERYTHING:
-        advice += " The choice `everything` restores added packages, users and files."
-    if needed := [str(item) for item in (*forecast.lost, *forecast.archived) if item.breaks]:
-        message = f"Guests or the cluster need what would be lost. {'. '.join(needed)}."
-        return blocked("settings", message, advice=advice)
+    advice = _how_to_keep(facts, forecast)
+    needed = [str(item) for item in (*forecast.lost, *forecast.archived) if item.breaks]
+    losses = (
+        [Loss(f"Guests or the cluster need what would be lost. {'. '.join(needed)}.", advice=advice)]
+        if needed
+        else []
+    )
+    # A move keeps the old disk, and the check `backups` names the backups in /var/lib/vz.
+    losses += [
+        Loss(
+            f"This would be erased without a copy. {item}.",
+            item.nature,
+            advice,
+            has_copy=facts.choices.is_move,
+        )
+        for item in forecast.lost
+        if item.blocks and not item.breaks and not (item.title == BACKUPS and facts.old_system.backups)
+    ]
+    if (check := check_losses("settings", losses)) is not None and check.blocks:
+        return check
     sentences = [
         f"{words}: {titles}."
         for words, items in (
@@ -98,6 +110,22 @@ def settings(facts: RebuildFacts) -> Check | None:
     if sentences:
         return warning("settings", " ".join(sentences), advice=advice)
     return ok("settings", f"provd found no setting or data of {facts.name} that would be lost.")
+
+
+def _how_to_keep(facts: RebuildFacts, forecast: RestorePreview) -> str:
+    """Return the advice on what a rebuild does not bring back."""
+    restoration = facts.restoration
+    advice = "Copy what you need to another disk."
+    if any(item.blocks for item in forecast.lost):
+        advice = "Move what you need to another disk, and delete the rest."
+    if not facts.credentials.ssh_key:
+        return f"{advice} provd restores more after `provd cluster connect`."
+    if restoration.present is not None and (restoration.unarchived or not restoration.archive_room):
+        room = size(restoration.archive_room)
+        advice += f" The archive has {room}: raise `proxmox.archive_limit`, or make room on provd's disk."
+    if restoration.plan is not None and restoration.restore is not Restore.EVERYTHING:
+        advice += " The choice `everything` restores added packages, users and files."
+    return advice
 
 
 def script(facts: RebuildFacts) -> Check | None:

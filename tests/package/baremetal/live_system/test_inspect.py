@@ -10,7 +10,7 @@ from package.baremetal.live_system.loop_disks import SIZE, Machine
 from package.baremetal.live_system.loop_disks import pytestmark as pytestmark
 from provd.baremetal.installer.reports import parse_live_info
 from provd.baremetal.live_system.system import find_program, libraries
-from provd.domain.disks.contents import CEPH, LUKS, LVM, Content
+from provd.domain.disks.contents import CEPH, DATA_FILES, GUEST_VOLUMES, LUKS, LVM, Content
 from provd.domain.disks.pool_member import PoolMember
 from support.timeouts import TIMEOUT
 from support.zfs_label import vdev, zfs_label
@@ -73,6 +73,34 @@ def test_ignores_the_metadata_of_a_removed_volume_group(machine):
     version = b'\0%b {\nid = "%b"\nseqno = %d\n}\ncreation_time = %d\t# a date\n'
     add(machine, "sda", version % (b"pve", b"new", 3, 2000) + version % (b"gone", b"old", 9, 1000))
     assert inspect(machine) == {"/dev/sda": (Content(LVM, "pve"),)}
+
+
+def test_finds_the_volumes_of_guests_in_the_newest_metadata(machine):
+    machine.add_program("blkid", "echo TYPE=LVM2_member")
+    head = b'\0pve {\nid = "x"\nseqno = %d\nlogical_volumes {\n\nroot {\nid = "r"\n}\n'
+    guest = b'\nvm-100-disk-0 {\nid = "v"\n}\n'
+    add(machine, "sda", head % 4 + head % 5 + guest)
+    add(machine, "sdb", head % 4 + guest + head % 5)
+    add(machine, "sdc", guest + head % 4 + head % 5)
+    add(machine, "sdd", guest + head % 5 + head % 3)
+    group = Content(LVM, "pve")
+    assert list(inspect(machine).values()) == [
+        (group, GUEST_VOLUMES),
+        (group,),
+        (group, GUEST_VOLUMES),
+        (group,),
+    ]
+
+
+def test_tells_a_file_system_with_data_from_that_of_a_system(machine):
+    for name, directory in (("sda", "/"), ("sdb", "/mnt/pve/backup"), ("sdc", "/boot")):
+        subprocess.run([find_program("mke2fs"), "-text4", "-qFM", directory, add(machine, name)], check=True)
+    plain = Content("ext4")
+    assert list(inspect(machine).values()) == [
+        (plain,),
+        (plain, Content(DATA_FILES, "/mnt/pve/backup")),
+        (plain,),
+    ]
 
 
 def test_waits_for_a_disk_whose_controller_still_starts(machine):

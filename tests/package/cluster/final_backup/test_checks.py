@@ -91,7 +91,7 @@ async def test_the_only_node_verifies_its_backups_itself(tied):
         ("unused0: local-lvm:vm-100-disk-1", True),
         ("mp0: /srv/photos,mp=/a", True),
         ("lxc.mount.entry: /srv/photos a none bind", True),
-        (f"[old]\t{ROOTFS}", False),
+        (f"[old]\t{ROOTFS}", True),
         ("ide2: local:iso/a.iso,media=cdrom", False),
     ],
 )

@@ -46,6 +46,32 @@ async def test_what_does_not_fit_into_the_archive_is_lost(old):
     assert wanted.unarchived == {"srv/film"}
 
 
+@pytest.mark.parametrize(
+    ("path", "blocks"),
+    [
+        ("home/anna/film", True),
+        ("srv/photo", True),
+        ("var/lib/unifi/backup/site.unf", True),
+        ("var/lib/vz/images/100/vm-100-disk-0.qcow2", True),
+        ("var/lib/vz/dump/renamed.vma.zst", True),
+        ("var/lib/vz/template/iso/notes.txt", True),
+        ("var/lib/vz/template/cache/keys.kdbx", True),
+        ("var/lib/vz/template/iso/Debian 13.ISO", False),
+        ("var/lib/vz/template/cache/debian-13-standard_13.1-1_amd64.tar.zst", False),
+        ("var/lib/vz/dump/vzdump-qemu-100-2026_01_01-00_00_00.log", False),
+        ("var/cache/apt/archives/x.deb", False),
+        ("var/log/syslog", False),
+    ],
+)
+async def test_only_the_owners_data_without_a_copy_blocks(old, path, blocks):
+    old.add(path, "x")
+    os.truncate(old.root / path, 2 << 20)
+    found = await old.forecast(restore=Restore.EVERYTHING, archive_room=1000)
+    assert [item.names for item in found.lost if item.blocks] == ([(f"/{path}",)] if blocks else [])
+    with_room = await old.forecast(restore=Restore.EVERYTHING, archive_room=1 << 30)
+    assert any(item.blocks for item in (*with_room.lost, *with_room.archived)) == ("/images/" in path)
+
+
 async def test_what_the_saved_settings_have_is_not_lost(old):
     for path in ("etc/own.conf", "srv/film", "var/lib/provd-restore/100/log"):
         old.add(path, "x")

@@ -74,7 +74,7 @@ HARDWARE = Hardware(
     product="NUC",
     installer=(9, 1),
     links=(Link("eno1", MAC), Link("wlp1", Mac("02:00:00:00:00:99"))),
-    disks=(Disk(device="/dev/nvme0n1", model="Samsung", serial="S6B"), Disk(device="/dev/sda")),
+    disks=(Disk(device="/dev/nvme0n1", model="Samsung", serial="S6B", system=True), Disk(device="/dev/sda")),
 )
 
 

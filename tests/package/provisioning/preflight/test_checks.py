@@ -217,7 +217,7 @@ CASES: list[tuple[str, RebuildFacts, Result | str, str]] = [
     ("network", lab(2, facts=with_network("eno7")), WARNING, "eno7"),
     ("settings", GOOD, OK, "no setting"),
     ("settings", evolve(GOOD, restoration=Restoration()), WARNING, "could not read"),
-    ("settings", evolve(GOOD, restoration=Restoration(unread="timeout")), UNKNOWN, "clean system"),
+    ("settings", evolve(GOOD, restoration=Restoration(unread="timeout")), UNKNOWN, "Check again"),
     (
         "settings",
         evolve(

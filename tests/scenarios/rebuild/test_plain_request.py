@@ -1,0 +1,141 @@
+"""What a rebuild does with an empty request: it keeps all that it can, and refuses to lose the rest."""
+
+import pytest
+
+from deploy.lab.cluster.node import shadow
+from deploy.lab.machine.data_disks import Kind, read_data, write_data
+from provd.domain.activity import Event
+from provd.domain.lifecycle import State
+from support.daemon.world import open_world
+
+pytestmark = pytest.mark.simulated
+
+JOB = "etc/cron.d/nightly"
+
+
+def put(machine, path, text="mine\n"):
+    (machine.root / path).parent.mkdir(parents=True, exist_ok=True)
+    (machine.root / path).write_text(text)
+
+
+def root_hash(machine):
+    return next(
+        line for line in (machine.root / "etc/shadow").read_text().splitlines() if "root:" in line
+    ).split(":")[1]
+
+
+async def refusal(world, host):
+    problem = await world.call("POST", f"/api/hosts/{host['id']}/rebuild", {}, expect=409)
+    return {check["name"]: f"{check['message']} {check['advice']}" for check in problem["checks"]}
+
+
+async def running_node(world):
+    machine = world.node_machine(3)
+    await world.start()
+    await world.power_on_node(machine)
+    return machine, await world.register_node(machine)
+
+
+async def test_a_node_keeps_its_files_and_the_password_that_its_owner_has_set(tmp_path):
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
+        machine, host = await running_node(world)
+        put(machine, JOB)
+        own = root_hash(machine)
+
+        operation = await world.until_over(await world.rebuild(host))
+
+        assert operation["outcome"] == "done"
+        assert (machine.root / JOB).read_text() == "mine\n"
+        assert root_hash(machine) == own
+        assert "root keeps its password" in await world.messages(operation)
+
+
+async def test_a_password_that_provd_has_installed_follows_the_configuration(tmp_path):
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
+        machine = world.machine(3)
+        await world.start()
+        host, _ = await world.whole_rebuild(machine)
+        await world.stop()
+        changed = f"$6$changed${'x' * 86}"
+        world.configure(lambda document: document["credentials"].update(root_password_hash=changed))
+        await world.start()
+
+        operation = await world.until_over(await world.rebuild(host))
+
+        assert root_hash(machine) == changed
+        assert "root gets the password that is set in provd for new hosts" in await world.messages(operation)
+        shadow.write(machine.root, shadow.hashed("set by the owner"))
+        plan = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true")
+        assert plan["root_password"]["is_kept"]
+
+
+async def test_a_repeated_rebuild_keeps_its_choices(tmp_path):
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
+        machine, host = await running_node(world)
+        operation = await world.rebuild(host, restore="essentials", keep_root_password=False)
+        await world.hold_at(machine, host, State.INSTALLING)
+        await world.call("POST", f"/api/operations/{operation['id']}/cancel")
+
+        plan = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true")
+
+        assert (plan["restore"], plan["root_password"]["is_kept"]) == ("essentials", False)
+        assert plan["verdict"] != "blocked", plan["message"]
+
+
+async def test_a_node_without_corosync_is_read_like_any_other(tmp_path):
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
+        machine, host = await running_node(world)
+        put(machine, backup := "var/lib/vz/dump/vzdump-qemu-100-2026_01_01-00_00_00.vma.zst")
+        put(machine, "srv/photos/1.jpg")
+        async with world.daemon.parts.proxmox.admin.open_node("pve3") as session:
+            await session.run("systemctl stop corosync")
+        assert not world.node_states()["pve3"]
+
+        assert list(await refusal(world, host)) == ["backups"]
+        (machine.root / backup).unlink()
+        operation = await world.until_over(await world.rebuild(host))
+
+        assert operation["outcome"] == "done"
+        assert "archive.saved" in await world.events(operation)
+
+
+async def test_without_an_ssh_key_the_owners_files_block(tmp_path):
+    async with open_world(tmp_path / "lab", nodes=2) as world:
+        machine, host = await running_node(world)
+        put(machine, "var/lib/vz/template/iso/debian.iso")
+        plan = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true")
+        assert plan["verdict"] != "blocked", plan["checks"]
+        put(machine, "srv/photos/1.jpg")
+
+        [(name, said)] = (await refusal(world, host)).items()
+
+        assert name == "system"
+        assert "/srv/photos/1.jpg" in said
+        assert "`provd cluster connect`" in said
+        await world.call("POST", "/api/cluster/connection", {"password": world.password}, expect=201)
+        assert (await world.until_over(await world.rebuild(host)))["outcome"] == "done"
+
+
+async def test_a_standalone_host_is_not_erased_unread(world):
+    machine = world.machine()
+    await world.start()
+    host = await world.register(machine, options={"cluster": "none"})
+    operation = await world.rebuild(host)
+    world.power_on(machine)
+    assert (await world.until_over(operation))["outcome"] == "done"
+
+    assert "override this check" in (await refusal(world, host))["system"]
+    await world.rebuild(host, force=host["hostname"])
+
+
+async def test_a_first_installation_waits_at_a_data_pool(world):
+    machine = world.machine()
+    data = write_data(machine, "nvme0n1", Kind.ZFS, "tank")
+    await world.start()
+    host = await world.register(machine)
+    operation = await world.rebuild(host)
+    world.power_on(machine)
+
+    await world.reported(operation, Event.DISKS_UNDECIDED, "ZFS pool tank")
+
+    assert read_data(machine, "nvme0n1") == data
