@@ -181,9 +181,7 @@ def left_out(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         message = (
             f"These guests lose the earlier states to which they can be rolled back: {listed(names, 20)}."
         )
-        losses.append(
-            Loss(message, advice="Delete their snapshots in Proxmox VE, or clone those that you need.")
-        )
+        losses.append(Loss(message, advice="Clone the states that you need in Proxmox VE, and delete them."))
     losses += [Loss(note, Nature.RENEWABLE, "Save what you need of that first.") for note in _notes(plan)]
     return check_losses(LEFT_OUT, losses)
 
