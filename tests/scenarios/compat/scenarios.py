@@ -31,7 +31,7 @@ from scenarios.compat import snapshots
 from scenarios.recovery.faulty_programs import faulty, held
 from scenarios.recovery.guest_tasks import add_guests, order
 from scenarios.recovery.rescued_guests import add_guests as add_returning_guests
-from scenarios.replace.lost_nodes import add_container
+from scenarios.replace.lost_nodes import add_container, destroy
 from support.daemon.world import Machine, open_world
 
 OUT = Path("recorded")
@@ -113,11 +113,14 @@ async def copy_when(world, condition):
             await trio.sleep(0.005)
 
 
-async def take(world, name, condition="operations WHERE outcome IS NULL", **more):
+async def take(world, name, condition="operations WHERE outcome IS NULL", readers=(), **more):
+    """Save a snapshot as soon as `condition` holds. At that moment, each of `readers` returns more of it."""
     with closing(await copy_when(world, condition)) as db:
+        cluster = world.cluster.read()
+        for read in readers:
+            more |= read()
         trim_settings(db)
         schema, rows = snapshots.dump(db)
-    cluster = world.cluster.read()
     lab = {
         "members": list(cluster.nodes),
         "guests": {guest.vmid: guest.node for guest in cluster.guests},
@@ -127,16 +130,18 @@ async def take(world, name, condition="operations WHERE outcome IS NULL", **more
     (OUT / "schema.sql").write_text(schema)
 
 
-async def take_with_volumes(world, name, *condition, **more):
-    """Take a snapshot that also has the guests' settings and data, and provd's files in /etc/pve."""
+def read_volumes(world):
     state = json.loads(world.cluster.read().dump())
     pve = world.cluster.pve
     contents = {key: state[key] for key in ("guests", "volumes", "storages", "replication", "ha_resources")}
     kept = (*pve.glob("nodes/*/*/*.conf.*"), *pve.glob(UNDO_FILES))
     files = {str(file.relative_to(pve)): file.read_text() for file in kept}
-    await take(
-        world, f"stopped/{name}", *condition, contents=json.dumps(contents), cluster_files=files, **more
-    )
+    return {"contents": json.dumps(contents), "cluster_files": files}
+
+
+async def take_with_volumes(world, name, *condition):
+    """Take a snapshot that also has the guests' settings and data, and provd's files in /etc/pve."""
+    await take(world, f"stopped/{name}", *condition, readers=[partial(read_volumes, world)])
 
 
 def trim_settings(db):
@@ -261,9 +266,7 @@ async def node_with_guests(world):
     return machine, host
 
 
-async def take_with_old_system(world, name, machine, condition):
-    """Take a snapshot that also has what provd has changed on the disk of a node before its reboot."""
-    root = machine.root
+def read_old_system(root):
     files = {
         str(file.relative_to(root)): file.read_text().replace(str(root), snapshots.NODE_ROOT)
         for pattern in REBOOT_FILES
@@ -275,7 +278,13 @@ async def take_with_old_system(world, name, machine, condition):
         "disabled_units": NodeMachine(root).read().disabled_units,
         "digests": snapshots.digests(root),
     }
-    await take_with_volumes(world, name, condition, old_system=old_system)
+    return {"old_system": old_system}
+
+
+async def take_with_old_system(world, name, machine, condition):
+    """Take a snapshot that also has what provd has changed on the disk of a node before its reboot."""
+    readers = [partial(read_volumes, world), partial(read_old_system, machine.root)]
+    await take(world, f"stopped/{name}", condition, readers)
 
 
 async def rebuild_before_boot():
@@ -305,7 +314,10 @@ async def rehearsal():
 
 
 async def failed_boot():
-    """The node hangs in its boot loader, so its rebuild has failed. provd waits for its old system."""
+    """The node hangs in its boot loader, so its rebuild has failed. provd waits for its old system.
+
+    When that boots, a repair enables it again, and has yet to return its guests.
+    """
 
     async with running() as world:
         machine, host = await node_with_guests(world)
@@ -315,6 +327,69 @@ async def failed_boot():
         await world.set_deadline((await world.host(host))["state"], 1)
         assert (await world.until_over(operation))["outcome"] == "failed"
         await take_with_old_system(world, "failed-boot", machine, "ways_back")
+
+        machine.faults = Faults()
+        await world.power_off(machine)
+        await world.power_on_node(machine)
+        await take_with_old_system(world, "repair-guests", machine, running_after("return_old_system"))
+
+
+def running_after(step):
+    """Return the condition that an operation has finished this step, and still runs."""
+    return (
+        f"steps JOIN operations ON id = operation_id WHERE name = '{step}' "
+        "AND steps.outcome = 'done' AND operations.outcome IS NULL"
+    )
+
+
+async def rebuild_with_final_backup():
+    """The node is disabled and rebooted. VM 100 has migrated, and CT 101 has its final backup."""
+    async with running() as world:
+        machine, host = await node_with_guests(world)
+        machine.pace = SECONDS  # It stays in its firmware.
+        await world.rebuild(host, drain=True, back_up_guests=True)
+        await machine.wait_phase(Phase.FIRMWARE)
+        waits = "steps WHERE name = 'boot' AND started_at NOT NULL"
+        await take_with_old_system(world, "rebuild-backed-up", machine, waits)
+
+
+async def reboot():
+    """The node reboots. VM 100 has migrated, and CT 101 is shut down."""
+    async with running() as world:
+        machine, _ = await node_with_guests(world)
+        machine.pace = SECONDS  # It stays in its firmware.
+        await world.call("POST", "/api/hosts/1/restart", {"shut_down_guests": True}, expect=202)
+        await machine.wait_phase(Phase.FIRMWARE)
+        await take_with_old_system(world, "reboot", machine, running_after("restart_member"))
+
+
+async def drained_nodes():
+    """Each operation has migrated VM 100 away, and has not ended."""
+    for name, method, path, body in (
+        ("update", "POST", "/update", {}),
+        ("maintenance", "POST", "/maintenance", {}),
+        ("move", "POST", "/move", {}),
+        ("decommission", "DELETE", "?cluster=remove", None),
+    ):
+        async with running() as world:
+            machine, _ = await cluster_node(world)
+            with world.cluster.edit() as state:
+                state.guests.append(Guest(vmid=100, node="pve3"))
+            offer_updates(machine.root, KERNEL)
+            await world.call(method, f"/api/hosts/1{path}", body, expect=202)
+            await take_with_volumes(world, f"{name}-drained", running_after("move_guests"))
+
+
+async def replacement_with_guest():
+    """CT 101 was lost with the disk, and is to come back from its backup."""
+    async with running() as world:
+        machine, _ = await cluster_node(world)
+        add_container(world, 101, "pve3")
+        await world.call("POST", "/api/hosts/1/snapshots")
+        await destroy(world, machine)
+        body = {"old_system_is_off": True, "restore_guests": [101]}
+        await world.call("POST", "/api/hosts/1/replace", body, expect=202)
+        await take_with_volumes(world, "replacement-guest", "hosts WHERE state = 'pxe_ready'")
 
 
 async def printed(directory, words):
@@ -624,5 +699,9 @@ if __name__ == "__main__":
         rebuild_before_boot,
         rehearsal,
         failed_boot,
+        rebuild_with_final_backup,
+        reboot,
+        drained_nodes,
+        replacement_with_guest,
     ):
         trio.run(scenario)

@@ -15,7 +15,10 @@ import yaml
 from provd.store import database
 from provd.system import clock
 
-RELEASES = sorted((Path(__file__).parent / "releases").glob("*"))
+RELEASES = sorted(
+    (Path(__file__).parent / "releases").glob("*"),
+    key=lambda release: [int(number) for number in re.findall(r"\d+", release.name)],
+)
 FIRST = "0.1.0"
 SEALING_KEY = b"a sealing key for tests only ..."
 NODE_ROOT = "/node"

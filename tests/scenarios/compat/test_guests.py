@@ -1,9 +1,10 @@
-"""Guests that a release has rescued or backed up come back with their data after an update."""
+"""Guests that a release has migrated, rescued or backed up come back with their data after an update."""
 
 from functools import partial
 
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.storage import contents
+from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 from scenarios.compat.stopped_operations import finish, replayed, stopped
 from scenarios.recovery.guest_tasks import guest
 from scenarios.recovery.rescued_guests import data
@@ -108,3 +109,66 @@ async def test_a_node_moves_to_another_machine_with_its_guests(tmp_path, file):
         assert data(world, 102) == {"scsi0": "last write"}
         assert guest(world, 100).node == "pve3"
         assert old.wipes() == 0
+
+
+@stopped("rebuild-backed-up")
+async def test_a_rebuild_restores_the_final_backup_of_the_release(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        replay.prepare_old_system()
+        await replay.update()
+        world.power_on(replay.machine)
+        await finish(replay)
+        assert replay.machine.wipes() == 1
+        assert data(world, 101) == {"rootfs": "last write"}
+        assert running(world) == {100, 101}
+        assert {guest(world, 100).node, guest(world, 101).node} == {"pve3"}
+
+
+@stopped("replacement-guest")
+async def test_a_replacement_restores_the_chosen_guest(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        replay.machine = world.node_machine(3) if "pve3" in replay.snapshot["members"] else world.machine(3)
+        replay.machine.replace_disk("nvme0n1", serial="NEWPVE3")
+        await replay.update()
+        assert guest(world, 101).lost
+        world.power_on(replay.machine)
+        await finish(replay)
+        assert (guest(world, 101).node, guest(world, 101).lost) == ("pve3", [])
+
+
+async def resume_drained(replay):
+    """Finish an operation that has migrated VM 100 away from its node."""
+    assert replay.snapshot["guests"][100] != "pve3"
+    await replay.run_node()
+    offer_updates(replay.machine.root, KERNEL)
+    await replay.update()
+    await assert_done(replay.world, {"id": 1})
+    assert running(replay.world) == {100}
+    assert replay.machine.wipes() == 0
+
+
+@stopped("update-drained")
+async def test_an_update_returns_the_migrated_guest(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await resume_drained(replay)
+        assert running_kernel(replay.machine.root) == NEW_KERNEL
+        assert guest(world, 100).node == "pve3"
+        assert world.cluster.read().ha_maintenance == []
+
+
+@stopped("maintenance-drained")
+async def test_a_maintenance_begins_and_its_end_returns_the_migrated_guest(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await resume_drained(replay)
+        assert guest(world, 100).node != "pve3"
+        await finish(replay, await world.call("DELETE", "/api/hosts/1/maintenance", expect=202))
+        assert guest(world, 100).node == "pve3"
+        assert world.cluster.read().ha_maintenance == []
+
+
+@stopped("move-drained", "decommission-drained")
+async def test_a_node_goes_away_and_its_migrated_guest_keeps_running(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await resume_drained(replay)
+        assert guest(world, 100).node != "pve3"
+        assert world.node_states().get("pve3") is (False if file.stem == "move-drained" else None)

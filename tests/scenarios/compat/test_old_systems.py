@@ -37,6 +37,16 @@ async def test_a_rehearsal_reaches_the_installer_and_erases_nothing(tmp_path, fi
         await assert_back(world, replay.machine)
 
 
+@stopped("reboot", "repair-guests")
+async def test_a_node_that_has_booted_gets_its_guests_back(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        replay.prepare_old_system()
+        await replay.boot()
+        await replay.update()
+        await finish(replay, {"id": 1 if file.stem == "reboot" else 2})
+        await assert_back(world, replay.machine)
+
+
 @stopped("failed-boot")
 async def test_the_old_system_comes_back_after_a_failed_boot(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
