@@ -120,6 +120,19 @@ done
 for name; do [ "$name" = install ] || : > "$name.list"; done
 """
 
+# A package on hold stays, and the other updates go on.
+APT_MARK = f"""\
+verb="$1" plan="$PROVD_ROOT/{OFFER}/plan" marks="$PROVD_ROOT/var/lib/apt/extended_states"
+shift
+for name; do
+    case "$verb" in
+        auto) mkdir -p "${{marks%/*}}" &&
+            printf 'Package: %s\\nAuto-Installed: 1\\n\\n' "$name" >>"$marks";;
+        hold) [ ! -e "$plan" ] || sed -i "/^Remv $name /d" "$plan";;
+    esac
+done
+"""
+
 
 def offer_updates(root: Path, changes: Sequence[Change], *, growth: str = "574 MB", pace: float = 0) -> None:
     """Replace what the repositories offer. Each package takes `pace` seconds."""

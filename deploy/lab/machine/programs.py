@@ -8,7 +8,7 @@ from shlex import quote
 
 from deploy.lab.cluster.node import clock, switch
 from deploy.lab.machine import clients, kernels
-from deploy.lab.machine.packages import APT_GET, LIST_VERSIONS
+from deploy.lab.machine.packages import APT_GET, APT_MARK, LIST_VERSIONS
 from deploy.lab.machine.root_directory import write_file
 
 LOG = "var/log/programs.log"
@@ -37,7 +37,6 @@ _SILENT = (
     "locale-gen",
     "systemd-hwdb",
     "apt-cache",
-    "apt-mark",
     "modinfo",
     "apt",
     "service",
@@ -193,7 +192,12 @@ def install_programs(root: Path) -> None:
         for name, what in _POWER.items()
     }
     bodies |= dict.fromkeys(_MISSING, 'echo "sh: ${0##*/}: not found" >&2\nexit 127\n')
-    bodies |= {"update-grub": _UPDATE_GRUB, "apt-get": APT_GET, "dpkg-query": _DPKG_QUERY}
+    bodies |= {
+        "update-grub": _UPDATE_GRUB,
+        "apt-get": APT_GET,
+        "apt-mark": APT_MARK,
+        "dpkg-query": _DPKG_QUERY,
+    }
     bodies |= kernels.PROGRAMS
     bodies["findmnt"] = _FINDMNT
     bodies["efibootmgr"] = _EFIBOOTMGR

@@ -4,7 +4,10 @@ import re
 from collections import Counter
 from collections.abc import Iterator
 
+from attrs import evolve
+
 from provd.domain.checks import Check, impossible, ok, unknown, warning
+from provd.domain.data_loss import Loss, check_losses
 from provd.domain.text.wording import listed, size
 from provd.domain.updates.packages import Obstacle, Updates
 from provd.host_os.kernels.remove import FINISH_REMOVAL
@@ -37,6 +40,8 @@ PACKAGES = "/usr"
 CACHE = "/var/cache/apt/archives"
 BOOT = "/boot"
 REPOSITORIES = "In Proxmox VE, select the node, then Updates → Repositories."
+_VERSIONED = re.compile(r"lib.*[0-9].*|(proxmox|pve|linux)-(kernel|headers|image)-.*")
+"""Matches libraries and kernels, whose next release has another name. They are often marked as manual."""
 _NO_NETWORK = re.compile(r"resolv(e|ing) '|(not|unable to) connect|initiate the connection|timed out", re.I)
 """How apt says that it has not reached a server."""
 
@@ -99,6 +104,17 @@ def _check_repositories(name: str, updates: Updates) -> Check:
     return ok("repositories", f"All repositories of {name} answer.")
 
 
+def _lost_packages(name: str, updates: Updates) -> Iterator[Loss]:
+    """Yield the loss of the packages that the owner has installed, if the update would remove any."""
+    if added := [package for package in updates.removed_manual if not _VERSIONED.fullmatch(package)]:
+        names = " ".join(added)
+        yield Loss(
+            f"The update would remove {', '.join(added)} from {name}, which you have installed.",
+            advice=f"To keep that, run `apt-mark hold {names}` on the node. To let it go, run "
+            f"`apt-mark auto {names}` there. Then update again.",
+        )
+
+
 def _check_plan(name: str, updates: Updates) -> Iterator[Check]:
     """Yield the checks of apt's plan: errors, removed packages, a new major release, and held packages."""
     if errors := "; ".join(updates.apt_errors):
@@ -113,6 +129,8 @@ def _check_plan(name: str, updates: Updates) -> Iterator[Check]:
             f"removed: {', '.join(removed)}",
             f"Usually a repository is missing, or is for another release. {REPOSITORIES}",
         )
+    elif (loss := check_losses("packages", list(_lost_packages(name, updates)))) is not None:
+        yield evolve(loss, final=True)  # An update has no override.
     elif removed:
         yield warning("packages", f"The update removes {', '.join(removed)} from {name}.", evidence)
     elif updates.packages:

@@ -5,6 +5,8 @@
 # say FACT PATTERN: prints the lines of $said that match.
 say() { printf '%s\n' "$said" | sed -En "/$2/ s/^/$1 /p"; }
 errors() { say "$1" '^(E|Error): '; echo "$1 apt-get failed"; }
+# has_line PACKAGE FILE PATTERN: whether the package's paragraph in a file of apt or dpkg has such a line.
+has_line() { sed -n "/^Package: $1\$/,/^\$/p" "$r/var/lib/$2" 2>/dev/null | grep -q "$3"; }
 
 if [ -n "$1" ]; then
     tries=30
@@ -16,6 +18,10 @@ if [ -n "$1" ]; then
 fi
 if said="$(planned -q -s dist-upgrade 2>&1)"; then
     say plan '^(Inst|Remv) | not upgraded\.$'
+    printf '%s\n' "$said" | sed -n 's/^Remv \([^ :]*\).*/\1/p' | while read -r name; do
+        has_line "$name" apt/extended_states '^Auto-Installed: 1' ||
+            has_line "$name" dpkg/status '^Maintainer: .*@proxmox\.com' || echo "removed_manual $name"
+    done
     echo "digest $(printf '%s\n' "$said" | digest)"
     # An empty plan has no sizes.
     case "$said" in *"Inst "* | *"Remv "* | *"Purg "* | *"Conf "*)

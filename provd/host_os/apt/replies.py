@@ -47,6 +47,7 @@ def parse_updates(done: Completed) -> Updates:
     chosen, _, why = "".join(facts["choice"]).partition(" ")
     return Updates(
         packages=packages,
+        removed_manual=tuple(map(one_line, facts["removed_manual"])),
         digest="".join(facts["digest"]),
         held_back=int(held[1]) if held is not None else 0,
         download=_bytes(rf"Need to get {_SIZE}", sizes),

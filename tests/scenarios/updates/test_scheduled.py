@@ -53,6 +53,23 @@ async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, m
 
 
 @pytest.mark.simulated
+async def test_a_window_removes_no_package_of_the_owner(tmp_path):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], _):
+        offer_updates(two.root, TOOLS)
+        offer_updates(three.root, [*TOOLS, ("sanoid", "2.2.0-2", "")])
+        await open_window(world, 5)
+
+        message = (await last_run(world, "not_started"))["last_run"]["message"]
+
+        assert "`apt-mark hold sanoid`" in message
+        assert not calls(three, "--force-confold")
+        [(notified,)] = world.rows(
+            "SELECT message FROM activity WHERE event = 'cluster.schedule_not_started'"
+        )
+        assert "`apt-mark auto sanoid`" in notified
+
+
+@pytest.mark.simulated
 async def test_a_problem_ends_the_run_and_suspends_the_schedule(tmp_path):
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], _):
         world.time_limit = 3600
