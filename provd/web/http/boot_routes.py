@@ -26,13 +26,12 @@ _TOKEN = {
     "description": "The machine's token for this rebuild. It can also be a bearer token.",
     "schema": {"type": "string", "format": "password"},
 }
+PROBLEM_REFERENCE = {"$ref": "#/components/schemas/Problem"}
 _REFUSAL = {
     "description": "provd has nothing for this machine. A URL that matches no route gets a problem instead.",
     "content": {
         "text/plain": {"schema": {"type": "string"}},
-        "application/problem+json": {
-            "schema": {"$ref": "#/components/responses/Problem/content/application~1problem+json/schema"}
-        },
+        "application/problem+json": {"schema": PROBLEM_REFERENCE},
     },
 }
 

@@ -22,6 +22,8 @@ from quart import Quart, Response
 from werkzeug.routing import Rule
 
 from provd.domain.hosts import HostOptions, Mac
+from provd.domain.lifecycle import State
+from provd.domain.operations import Outcome
 from provd.domain.text.input_parser import is_list, key_of
 from provd.domain.text.secrets import Secret
 from provd.web.http import boot_routes
@@ -45,6 +47,9 @@ API_NAMES: Mapping[str, str] = {
 
 Generated clients use these names. A missing entry changes `tests/scenarios/compat/interface.txt`.
 """
+
+CLOSED_ENUMS = [[choice.value for choice in kind] for kind in (Outcome, State)]
+"""The values of the enums that never grow."""
 
 SIMPLE: Mapping[Any, Schema] = {
     str: {"type": "string"},
@@ -101,6 +106,7 @@ IDEMPOTENCY_KEY: Schema = {
 def document(app: Quart, version: str) -> Schema:
     """Return the OpenAPI 3.1 document that describes all API endpoints of `app`."""
     schemas = Schemas()
+    schemas.components["Problem"] = PROBLEM
     paths: dict[str, Schema] = dict(boot_routes.PATHS)
     for rule, route, signature in routes_of(app):
         if signature is None:
@@ -108,12 +114,17 @@ def document(app: Quart, version: str) -> Schema:
         path = PLACEHOLDER.sub(r"{\g<name>}", rule.rule)
         for method in sorted((rule.methods or set()) - {"HEAD", "OPTIONS"}):
             paths.setdefault(path, {})[method.lower()] = operation(rule, method, route, signature, schemas)
+    opened: set[str] = set()
+    for methods in paths.values():
+        for spec in methods.values():
+            open_enums(spec["responses"], schemas.components, opened)
     return {
         "openapi": "3.1.0",
         "info": {
             "title": "provd",
             "version": version,
-            "description": "Times are RFC 3339 in UTC. Errors are problem documents (RFC 9457).",
+            "description": "Times are RFC 3339 in UTC. Errors are problem documents (RFC 9457). "
+            "A text with `examples` in a response can get more values in later releases.",
         },
         "security": [{"token": []}],
         "paths": dict(sorted(paths.items())),
@@ -128,12 +139,31 @@ def document(app: Quart, version: str) -> Schema:
             "responses": {
                 "Problem": {
                     "description": "The request failed.",
-                    "content": {"application/problem+json": {"schema": PROBLEM}},
+                    "content": {"application/problem+json": {"schema": boot_routes.PROBLEM_REFERENCE}},
                 }
             },
             "schemas": dict(sorted(schemas.components.items())),
         },
     }
+
+
+def open_enums(part: object, components: Mapping[str, Schema], opened: set[str]) -> None:
+    """Turn each enum in a part of a response into a text with `examples`, except those in `CLOSED_ENUMS`.
+
+    A generated client rejects a whole response for one value that a later release has added. It follows
+    references, and `opened` collects the components that it has visited.
+    """
+    if isinstance(part, list):
+        for item in part:
+            open_enums(item, components, opened)
+    elif isinstance(part, dict):
+        if isinstance(values := part.get("enum"), list) and values not in CLOSED_ENUMS:
+            part["examples"] = part.pop("enum")
+        name = str(part.get("$ref", "")).removeprefix("#/components/schemas/")
+        if name in components and name not in opened:
+            opened.add(name)
+            open_enums(components[name], components, opened)
+        open_enums(list(part.values()), components, opened)
 
 
 def api_name(python_name: str) -> str:

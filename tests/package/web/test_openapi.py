@@ -102,6 +102,16 @@ async def test_page_describes_all_endpoints_and_types(parts: Parts) -> None:
     assert links <= set(page.all("id"))
 
 
+async def test_only_requests_have_enums_that_can_grow(parts: Parts) -> None:
+    schemas = document(create_app(parts), "1")["components"]["schemas"]
+    kind = schemas["Operation"]["properties"]["kind"]
+    assert "enum" not in kind
+    assert "rebuild" in kind["examples"]
+    assert "ready" in schemas["Host"]["properties"]["state"]["enum"]
+    assert "everything" in str(schemas["RebuildRequest"]["properties"]["restore"])
+    assert "examples" not in str(schemas["RebuildRequest"]["properties"]["restore"])
+
+
 async def test_page_escapes_texts() -> None:
     async def handler() -> None: ...
 

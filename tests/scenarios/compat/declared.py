@@ -79,7 +79,7 @@ def fields(name, schema, *, is_input, inline=None):
     )
     yield from (f"{name}: {kind}" for kind in (types if is_input else [" or ".join(types)]))
     for choice in choices:
-        yield from (f"{name}: can be {value}" for value in choice.get("enum", ()))
+        yield from (f"{name}: can be {value}" for value in choice.get("enum") or choice.get("examples", ()))
         inner = {f".{key}": value for key, value in choice.get("properties", {}).items()}
         inner |= {"[]": choice.get("items") or None, ".*": choice.get("additionalProperties") or None}
         for suffix, value in inner.items():
