@@ -351,6 +351,16 @@ class Outcome(StrEnum):
     CANCELLED = "cancelled"
 
 
+@frozen(kw_only=True)
+class UnfinishedStep:
+    """Something that stays wrong with a host until a step succeeds, in whichever operation."""
+
+    step: str
+    """The name of that step."""
+    message: str
+    """What is wrong, in whole sentences."""
+
+
 UNEXPLAINED = Reason()
 LONGEST_TEST_MINUTES = 24 * 60
 DISK_TEST_MINUTES = 10
@@ -378,6 +388,8 @@ class Operation:
     """The length of the memory test. 0: no hardware test."""
     is_first_installation: bool = False
     """It is of the kind `rebuild`, but provd knew no earlier system of the host."""
+    unfinished_steps: tuple[UnfinishedStep, ...] = ()
+    """What it left unfinished at its end. A later repair does not change this."""
 
     @property
     def noun(self) -> str:

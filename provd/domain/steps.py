@@ -1,4 +1,4 @@
-"""The records of an operation's steps, and of the unfinished steps of a host."""
+"""The records of an operation's steps."""
 
 from datetime import datetime
 
@@ -40,13 +40,3 @@ class StepRow:
     def started(self) -> bool:
         """Whether the step has a start time or an outcome."""
         return self.started_at is not None or self.outcome is not None
-
-
-@frozen(kw_only=True)
-class UnfinishedStep:
-    """Something that stays wrong with a host until a step succeeds, in whichever operation."""
-
-    step: str
-    """The name of that step."""
-    message: str
-    """What is wrong, in whole sentences."""

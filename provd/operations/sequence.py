@@ -20,7 +20,7 @@ from provd.operations.copy_first import copy_first
 from provd.operations.registry import Registry
 from provd.operations.runner import explain
 from provd.operations.step import Situation, Step, Undo
-from provd.operations.unfinished import mark_steps_unfinished, unpin_if_restored
+from provd.operations.unfinished import mark_steps_unfinished, record_result, unpin_if_restored
 from provd.store import hosts, operations, steps, unfinished_steps
 from provd.store.cluster import baselines, departures, way_back
 from provd.store.database import Db
@@ -161,6 +161,7 @@ class Sequencer:
         self.services.passwords.forget(operation.id)
         mark_steps_unfinished(change.db, host.id, steps.not_done(change.db, operation.id))
         self.registry.kinds[operation.kind].on_success(self.services, change, host, operation)
+        record_result(change.db, operation.id, host.id)
         unpin_if_restored(self.registry, change.db, host.id)
 
     def on_failure(self, change: Change, operation: Operation, host: Host, outcome: Outcome) -> None:
@@ -171,6 +172,7 @@ class Sequencer:
         self.services.passwords.forget(operation.id)
         decided = operations.get(change.db, operation.id)
         self.registry.kinds[operation.kind].on_failure(self.services, change, host, decided)
+        record_result(change.db, operation.id, host.id)
         unpin_if_restored(self.registry, change.db, host.id)
 
     async def _take_steps(self, operation: Operation) -> None:

@@ -4,12 +4,12 @@ from collections.abc import Iterable
 
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict, NotFound
-from provd.domain.hosts import HostId
+from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
 from provd.domain.steps import StepRow
 from provd.operations.registry import Registry
-from provd.store import hosts, operations, unfinished_steps
-from provd.store.cluster import way_back
+from provd.store import hosts, operations, steps, unfinished_steps
+from provd.store.cluster import maintenance, way_back
 from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
@@ -34,6 +34,23 @@ def mark_steps_unfinished(db: Db, host_id: HostId, rows: Iterable[StepRow]) -> N
     for row in rows:
         if row.name not in unfinished_steps.steps(db, host_id):
             unfinished_steps.put_failure(db, host_id, row.name, f"“{row.title}” was not completed.")
+
+
+def record_result(db: Db, operation_id: OperationId, host_id: HostId) -> None:
+    """Save with an ending operation which of its host's unfinished steps it has left.
+
+    Those of earlier operations count only if it has tried them again. What a maintenance changes is intended,
+    and so is replication that provd has paused to protect a volume.
+    """
+    own = {row.name for row in steps.not_done(db, operation_id) if row.started}
+    if not maintenance.is_on(db, host_id):
+        own |= unfinished_steps.listed_in(db, operation_id)
+    left = [
+        entry
+        for entry in unfinished_steps.of(db, host_id)
+        if entry.step in own and not unfinished_steps.is_paused_replication(entry.step)
+    ]
+    operations.set_unfinished_steps(db, operation_id, left)
 
 
 def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: str) -> None:

@@ -30,7 +30,8 @@ from provd.recovery.failback.alerts import of_rescued
 from provd.recovery.repair.label import repair_label
 from provd.recovery.rescue.alerts import of_missing_replicas
 from provd.status import own_checks
-from provd.status.hosts import attention_of, delay_of, displayed_host
+from provd.status.hosts import attention_of, displayed_host
+from provd.status.waits import delay_of
 from provd.store import activity, hosts, operations, unfinished_steps
 from provd.store.cluster import paused_replication, way_back
 from provd.store.database import Db, now
@@ -45,7 +46,9 @@ _WAITS: Mapping[str | None, str] = {
     "machine": "waits until you confirm the machine",
     "disks": "waits until you select the disks to erase",
     "password": "waits for the cluster's root password",
+    "blocked": "waits until a check passes",
     "refused": "waits for you",
+    "power": "waits for you at the machine",
     "late": "takes longer than usual",
 }
 _DAMAGE: Mapping[State | None, str] = {
@@ -135,7 +138,7 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
                 command=f"provd operation show {operation.id}",
             )
             message = f"Operation {operation.id} of {host.hostname} {_WAITS[attention]}."
-            if attention != "password" and (diagnosis := delay_of(parts, host, operation).diagnosis):
+            if attention in ("refused", "late") and (diagnosis := delay_of(parts, host, operation).diagnosis):
                 message = f"{message} {diagnosis.cause}"
                 action = evolve(action, advice=diagnosis.next_step)
             yield Alert(name=str(attention), message=message, action=action, host=host, event=None)

@@ -9,7 +9,7 @@ from provd.domain.errors import NotFound
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation
 from provd.parts import Parts
-from provd.status.hosts import delay_of
+from provd.status.waits import delay_of
 from provd.store import activity, operations
 
 POLL_SECONDS = 10.0

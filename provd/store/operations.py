@@ -11,13 +11,13 @@ from datetime import datetime
 from functools import lru_cache
 from itertools import pairwise
 
-from attrs import frozen
+from attrs import asdict, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import Conflict, NotFound, Reason
 from provd.domain.hosts import Host, HostId, Mac, OperationId
 from provd.domain.lifecycle import ALL_STATES, State
-from provd.domain.operations import BY_PROVD, UNEXPLAINED, Kind, Operation, Outcome
+from provd.domain.operations import BY_PROVD, UNEXPLAINED, Kind, Operation, Outcome, UnfinishedStep
 from provd.store import hosts
 from provd.store.database import ROWS_KNOWN, Db, parse_timestamp, timestamp
 from provd.store.rows import from_row
@@ -27,7 +27,7 @@ DURATION_BOUNDS = (60, 300, 600, 900, 1200, 1800, 2700, 3600, 7200)
 
 _COLUMNS = (
     "id, host_id, hostname, kind, started_by, started_at, paused, ending, outcome, cause, evidence, advice, "
-    "finished_at, test_minutes, is_first_installation"
+    "finished_at, test_minutes, is_first_installation, unfinished_steps"
 )
 _OPERATION = f"SELECT {_COLUMNS} FROM operations"
 
@@ -116,6 +116,12 @@ def close(db: Db, operation_id: OperationId, outcome: Outcome, reason: Reason, a
             operation_id,
         ),
     )
+
+
+def set_unfinished_steps(db: Db, operation_id: OperationId, left: Iterable[UnfinishedStep]) -> None:
+    """Record what an operation leaves unfinished at its end."""
+    text = json.dumps([asdict(step) for step in left])
+    db.execute("UPDATE operations SET unfinished_steps = ? WHERE id = ?", (text, operation_id))
 
 
 def pause_active(db: Db, reason: str, states: Collection[State] = ALL_STATES) -> list[Operation]:
@@ -375,6 +381,7 @@ def _operation_from_row(row: sqlite3.Row) -> Operation:
         outcome=Outcome(row["outcome"]) if row["outcome"] else None,
         reason=Reason(row["cause"], json.loads(row["evidence"]), json.loads(row["advice"])),
         ending=Outcome(row["ending"]) if row["ending"] else None,
+        unfinished_steps=tuple(UnfinishedStep(**step) for step in json.loads(row["unfinished_steps"])),
     )
 
 

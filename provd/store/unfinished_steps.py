@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 
 from provd.domain.hosts import HostId, OperationId
-from provd.domain.steps import UnfinishedStep
+from provd.domain.operations import UnfinishedStep
 from provd.store.database import Db
 from provd.store.guests import known_guests
 from provd.store.updates import version_lags
@@ -24,6 +24,7 @@ MATCH_VERSIONS = "match_versions"
 RETURN_OLD_SYSTEM = "return_old_system"
 RELEASE_GUESTS = "release_guests"
 _REPLICATION_PREFIX = "replication_"
+_ACTIVE_OPERATION = "(SELECT id FROM operations WHERE host_id = ?1 AND outcome IS NULL)"
 
 GUESTS_AWAY = "Its guests are on other nodes"
 """How the message of `RETURN_GUESTS` begins."""
@@ -37,8 +38,8 @@ _GUEST_MESSAGES = {
 def put(db: Db, host_id: HostId, step: str, message: str) -> None:
     """Record an unfinished step of a host, or replace its message."""
     db.execute(
-        """INSERT INTO leftovers (host_id, step, message) VALUES (?, ?, ?)
-           ON CONFLICT DO UPDATE SET message = excluded.message""",
+        f"""INSERT INTO leftovers (host_id, step, message, listed_in) VALUES (?1, ?2, ?3, {_ACTIVE_OPERATION})
+            ON CONFLICT DO UPDATE SET message = excluded.message, listed_in = excluded.listed_in""",
         (host_id, step, message),
     )
 
@@ -48,8 +49,10 @@ def put_failure(
 ) -> None:
     """Record the error of an unfinished step, and the operation in which it failed. Its message stays."""
     db.execute(
-        """INSERT INTO leftovers (host_id, step, failure, failed_in) VALUES (?, ?, ?, ?)
-           ON CONFLICT DO UPDATE SET failure = excluded.failure, failed_in = excluded.failed_in""",
+        f"""INSERT INTO leftovers (host_id, step, failure, failed_in, listed_in)
+            VALUES (?1, ?2, ?3, ?4, {_ACTIVE_OPERATION})
+            ON CONFLICT DO UPDATE
+            SET failure = excluded.failure, failed_in = excluded.failed_in, listed_in = excluded.listed_in""",
         (host_id, step, failure, failed_in),
     )
 
@@ -57,6 +60,12 @@ def put_failure(
 def failed_in(db: Db, operation_id: OperationId) -> frozenset[str]:
     """Return the names of the unfinished steps whose recorded error is from this operation."""
     rows = db.execute("SELECT step FROM leftovers WHERE failed_in = ?", (operation_id,))
+    return frozenset(row["step"] for row in rows)
+
+
+def listed_in(db: Db, operation_id: OperationId) -> frozenset[str]:
+    """Return the names of the unfinished steps that were last recorded during this operation."""
+    rows = db.execute("SELECT step FROM leftovers WHERE listed_in = ?", (operation_id,))
     return frozenset(row["step"] for row in rows)
 
 

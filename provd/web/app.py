@@ -1,5 +1,6 @@
 """The web application: registers all routes."""
 
+from functools import partial
 from http import HTTPStatus
 from typing import Annotated
 
@@ -37,7 +38,7 @@ from provd.web.hosts import declared_hosts, edit, host, inventory, running_syste
 from provd.web.http import assets, compression, errors, idempotency, request_security
 from provd.web.http import events as event_stream
 from provd.web.http.endpoints import Header, Media, endpoint
-from provd.web.json_views import activity_view
+from provd.web.json_views import activity_view, operation_view
 from provd.web.monitoring import health, heartbeat, notifications
 from provd.web.operations import api as operations_api
 from provd.web.operations import operation, unfinished_steps
@@ -116,7 +117,12 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(hosts_api.blueprint(parts))
     app.register_blueprint(operations_api.blueprint(parts))
     app.register_blueprint(
-        boot_progress.blueprint(parts.app_state, parts.baremetal.boot_tracker, parts.baremetal.boot.recorder)
+        boot_progress.blueprint(
+            parts.app_state,
+            parts.baremetal.boot_tracker,
+            parts.baremetal.boot.recorder,
+            partial(operation_view, parts),
+        )
     )
     app.register_blueprint(power.blueprint(parts.baremetal.power))
     app.register_blueprint(boot_once.blueprint(parts.baremetal.tool_starter))

@@ -22,8 +22,10 @@ from provd.domain.operations import Kind, Operation, Outcome
 from provd.domain.provisioning.products import Product
 from provd.domain.updates.packages import Obstacle
 from provd.monitoring.health.nodes import NodeReport
+from provd.parts import Parts
 from provd.provisioning.progress.usual_times import Usual
 from provd.status.hosts import Attention
+from provd.status.waits import Wait, WaitReason, wait_of
 from provd.store.host_options import options_to_json
 
 View = Mapping[str, object]
@@ -111,6 +113,29 @@ class HostView(TypedDict):
     """null: provd has not seen it in the cluster."""
 
 
+class LeftoverView(TypedDict):
+    step: str
+    """The name of the step that resolves it."""
+    message: str
+
+
+class WaitRequestView(TypedDict):
+    method: str
+    path: str
+    body: Mapping[str, object] | None
+    """Fill in each value that is null."""
+
+
+class WaitView(TypedDict):
+    reason: WaitReason
+    """The same as the host's `attention`. Only `late` and `blocked` can end by themselves."""
+    message: str
+    request: WaitRequestView | None
+    """The request that answers. null: the remedy in `message` is at the machine or in the cluster."""
+    command: str | None
+    """The command that does the same."""
+
+
 class OperationView(TypedDict):
     id: OperationId
     host_id: HostId | None
@@ -124,8 +149,12 @@ class OperationView(TypedDict):
     active: bool
     paused: str | None
     """Why it is paused."""
+    waiting_for: WaitView | None
+    """What it needs from a person. null: nothing."""
     outcome: Outcome | None
     """null while it is active."""
+    unfinished_steps: Sequence[LeftoverView]
+    """What it left unfinished at its end, also if it is `done`. A later repair does not change this list."""
     detail: str
     """How it ended."""
     cause: str
@@ -267,8 +296,23 @@ def build_view(operation: Operation) -> BuildView:
     }
 
 
-def operation_view(operation: Operation) -> OperationView:
-    """Return an operation as JSON, with its outcome and the cause of a failure."""
+def wait_view(wait: Wait) -> WaitView:
+    request = wait.request
+    return {
+        "reason": wait.reason,
+        "message": wait.message,
+        "request": {"method": request.method, "path": request.path, "body": request.body}
+        if request
+        else None,
+        "command": wait.command,
+    }
+
+
+def operation_view(parts: Parts, operation: Operation) -> OperationView:
+    """Return an operation as JSON, with what it waits for, its outcome and the cause of a failure."""
+    wait = None
+    if operation.active and operation.host_id is not None:
+        wait = wait_of(parts, parts.app_state.host(operation.host_id), operation)
     return {
         "id": operation.id,
         "host_id": operation.host_id,
@@ -279,7 +323,11 @@ def operation_view(operation: Operation) -> OperationView:
         "started_at": rfc3339(operation.started_at),
         "active": operation.active,
         "paused": operation.paused or None,
+        "waiting_for": wait_view(wait) if wait is not None else None,
         "outcome": operation.outcome,
+        "unfinished_steps": [
+            {"step": step.step, "message": step.message} for step in operation.unfinished_steps
+        ],
         "detail": operation.detail,
         "cause": operation.reason.cause,
         "evidence": operation.reason.evidence,

@@ -34,6 +34,8 @@ POWER_SECONDS = 8.0
 """Time limit for the power driver of the host."""
 
 BY_HAND = "start or reboot the machine by hand, and choose PXE boot (F12 on most machines)"
+ACTION_NEEDED = f"Action needed: {BY_HAND}"
+"""The words of each log line with which provd waits for someone to start the machine."""
 
 DRIVER_SECONDS = 60.0
 """The time limit for one action of a driver. BMCs are slow, but not slower than this."""

@@ -53,6 +53,9 @@ def observe(
     since = operation.started_at if host.state in (*SETTLED, State.PXE_BOOTED) else host.state_since
     seen = Observed(offer=offer, operation_id=operation.id, state=host.state, at=since)
     rows = store.read_cached(activity.milestones, operation.id, _EVENTS)
+    if not any(row.event == Event.HOST_OTHER_MACHINE for row in rows):
+        # The confirmation of a new machine answers no refusal.
+        rows = [row for row in rows if row.event != Event.HOST_MACHINE_CONFIRMED]
     for row in rows:
         seen = _after_row(seen, row, since, is_booting=is_booting)
     if last is not None and last.at > max([since, *(row.at for row in rows)]):

@@ -9,7 +9,7 @@ from contextlib import suppress
 import trio
 from attrs import frozen
 
-from provd.baremetal.power.control import BY_HAND, PowerControl
+from provd.baremetal.power.control import ACTION_NEEDED, BY_HAND, PowerControl
 from provd.baremetal.pxe.boot_progress import BootTracker
 from provd.domain.activity import Event, Level
 from provd.domain.baremetal.power import (
@@ -74,7 +74,7 @@ class NetworkStart:
             return
         drivers = self.power.drivers(host)
         if not drivers:
-            await self.power.note(host, f"Action needed: {BY_HAND}")
+            await self.power.note(host, ACTION_NEEDED, Level.WARNING)
         for driver in drivers:
             is_last = driver is drivers[-1]
             try:
@@ -83,12 +83,12 @@ class NetworkStart:
                 if self.boot_tracker.has_contacted(host.mac, began):
                     return  # somebody was faster: a reset now could hit the installer
                 if state is PowerState.ON and self._must_not_reset(host):
-                    await self.power.note(host, f"Action needed: {BY_HAND}")
+                    await self.power.note(host, ACTION_NEEDED, Level.WARNING)
                     return
                 action = PowerAction.RESET if state is PowerState.ON else PowerAction.ON
                 await self._send(host, driver, action, is_locked=is_locked)
             except PowerFailed as exc:
-                advice = f". Action needed: {BY_HAND}" if is_last else ""
+                advice = f". {ACTION_NEEDED}" if is_last else ""
                 await self.power.note(host, f"{exc}{advice}", Level.WARNING)
                 continue
             advice = f". If it does not boot from the network, {BY_HAND}" if is_last else ""

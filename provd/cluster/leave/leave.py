@@ -183,6 +183,7 @@ class ClusterLeave:
                     Event.HOST_POWER_OFF_NEEDED,
                     f"{context.node} has left the cluster, but provd could not switch it off "
                     f"({exc}). Do that by hand",
+                    Level.WARNING,
                 )
             else:
                 await context.report(
@@ -229,6 +230,7 @@ class ClusterLeave:
                     await context.report(
                         Event.HOST_POWER_OFF_NEEDED,
                         f"power off {context.node}, so that it can be removed from the cluster",
+                        Level.WARNING,
                     )
                 await pauses.wait()
         raise DeadlinePassed(f"{context.node} was not powered off within {POWER_OFF_SECONDS / 60:.0f} min")

@@ -15,7 +15,7 @@ from provd.cluster.ok_to_stop.facts import Credentials, Purpose, StopFacts, Stop
 from provd.cluster.ok_to_stop.guests import guests
 from provd.cluster.ok_to_stop.reader import StopFactsReader
 from provd.cluster.ok_to_stop.unavailable import Away, without
-from provd.domain.activity import Event
+from provd.domain.activity import Event, Level
 from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.quorum import NO_VOTES, RequiredVotes, quorum_without
@@ -154,6 +154,7 @@ class Gate:
             obstacles = conditions.obstacles(last.checks, context.safeguards)
             if any(check.name == tasks.NAME and check.waits for check in obstacles):
                 timeout.deadline = trio.current_time() + seconds
+            await _announce_blockers(context, obstacles)
             return " ".join(map(conditions.explained, obstacles))
 
         async def obstacle(changing: frozenset[str]) -> str | None:
@@ -174,9 +175,12 @@ class Gate:
                 safeguards.set_stayed(change.db, context.operation.id, stayed)
             begin(change)
 
-        with trio.move_on_after(seconds) as timeout:
-            await self.lock.acquire(context.operation, obstacle, passed)
-            return last
+        try:
+            with trio.move_on_after(seconds) as timeout:
+                await self.lock.acquire(context.operation, obstacle, passed)
+                return last
+        finally:
+            context.app_state.blockers.pop(context.operation.id, None)
         raise DeadlinePassed(
             f"The cluster could not do without {context.node} within {duration(seconds)}: {reason}"
         )
@@ -409,3 +413,15 @@ class Gate:
         if facts.cluster_node is None:
             raise ClusterFailed(f"the cluster no longer lists {context.node}: cancel this, and start again")
         return facts
+
+
+async def _announce_blockers(context: OperationContext, obstacles: Sequence[Check]) -> None:
+    """Show the obstacles that do not end by themselves as the operation's wait, and warn when that begins."""
+    blockers = context.app_state.blockers
+    was_blocked = bool(blockers.get(context.operation.id))
+    text = " ".join(conditions.explained(check) for check in obstacles if check.blocks)
+    blockers[context.operation.id] = text
+    if text and not was_blocked:
+        await context.report(
+            Event.OPERATION_BLOCKED, f"a check blocks, so the operation waits: {text}", Level.WARNING
+        )

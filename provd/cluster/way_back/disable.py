@@ -12,7 +12,7 @@ from provd.cluster.way_back import old_system
 from provd.cluster.way_back.last_check import require_not_enabled
 from provd.cluster.way_back.old_system import System
 from provd.cluster.way_back.record import erased_guests, note_system, observe, own_record, save, update
-from provd.domain.activity import Event
+from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.way_back import console_advice
 from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
@@ -77,7 +77,7 @@ async def reboot(context: Context) -> None:
         await context.ask(pxe_reboot_command(context.host.mac))
     except ClusterFailed as exc:
         message = f"provd could not reboot {context.node} ({exc}). Do that by hand, and choose PXE boot"
-        await context.report(Event.HOST_POWER_OFF_NEEDED, message)
+        await context.report(Event.HOST_POWER_OFF_NEEDED, message, Level.WARNING)
     else:
         await context.report(Event.HOST_RESTARTED, f"rebooted {context.node} for its PXE boot")
 

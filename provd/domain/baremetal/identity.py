@@ -119,8 +119,11 @@ class Identity:
 
     @property
     def key(self) -> str:
-        """A short hash of this identity, so that an operator confirms the machine that was shown."""
-        text = repr((self.uuid, self.serials, self.product, self.links))
+        """A short hash of this identity, so that an operator confirms the machine that was shown.
+
+        NICs count only without a serial number: the live system and the installer name them differently.
+        """
+        text = repr((self.uuid, self.serials, self.product, () if self.serials else self.links))
         return hashlib.sha256(text.encode()).hexdigest()[:12]
 
     def has(self, mac: Mac) -> bool:
@@ -200,7 +203,7 @@ class Question(StrEnum):
     OTHER = "other"
     """Not the known machine. It got no answer file, so nothing was erased."""
     NEW = "new"
-    """A machine that is installed, but not confirmed. It does not join the cluster yet."""
+    """A machine that is not confirmed. provd installs it, but it does not join the cluster yet."""
 
 
 @frozen(kw_only=True)
@@ -211,7 +214,7 @@ class HostIdentity:
     confirmed: bool = False
     """An operator has confirmed `known`, or entered it."""
     undecided: Identity | None = None
-    """The last machine that requested the answer file, unless it is the confirmed one."""
+    """The last machine that was inspected or requested the answer file, unless it is the confirmed one."""
     trusts_first: bool = False
     """In this rebuild, the machine that gets the answer file needs no confirmation."""
 
@@ -238,6 +241,18 @@ class HostIdentity:
         if match is Match.SAME or (match is Match.UNCLEAR and not self.confirmed):
             return HostIdentity(known=running, confirmed=True, trusts_first=trust_first)
         return evolve(self, undecided=None, trusts_first=trust_first)
+
+    def after_inspection(self, machine: Identity) -> "HostIdentity":
+        """Return the record after the live system has reported `machine`, before its installation.
+
+        A machine that will need a confirmation becomes undecided, if it has a serial number: only that binds
+        an early confirmation to it, because each PXE boot broadcasts the UUID.
+        """
+        match = compare(self.known, machine)
+        is_established = self.trusts_first or (self.confirmed and match is Match.SAME)
+        if is_established or match is Match.OTHER or not machine.serials:
+            return self
+        return evolve(self, undecided=machine)
 
     def after_request(self, machine: Identity) -> "HostIdentity":
         """Return the record after `machine` has requested the answer file.
@@ -273,4 +288,5 @@ class HostIdentity:
             return None
         if BOOTS[state] is Boots.INSTALLER and compare(self.known, self.undecided) is Match.OTHER:
             return Question.OTHER
-        return Question.NEW if must_confirm and not self.established and state in ANSWERED else None
+        is_installing = state is State.PXE_BOOTED or state in ANSWERED
+        return Question.NEW if must_confirm and not self.established and is_installing else None

@@ -8,7 +8,7 @@ from attrs import frozen
 
 from provd.domain.activity import Activity, Event
 from provd.domain.notifications import TOPICS, Topic
-from provd.domain.operations import TRAITS, Kind, Operation
+from provd.domain.operations import TRAITS, Kind, Operation, UnfinishedStep
 from provd.domain.text.wording import capitalized, duration
 from provd.domain.updates.rollout import ROLLOUT_KINDS, title_of
 
@@ -62,6 +62,7 @@ ALERT_STATES: Mapping[str, tuple[str, str]] = {
 }
 """What an alert is after each of these events, and the kind of its message."""
 _STATES = {**NODES, **ALERT_STATES}
+_RESULTS = (Event.OPERATION_DONE, Event.OPERATION_FAILED)
 
 
 @frozen(kw_only=True)
@@ -77,6 +78,8 @@ class News:
     text: str
     url: str
     line: Activity
+    unfinished_steps: Sequence[UnfinishedStep] = ()
+    """What the operation has left, if the event is its end."""
 
     @property
     def kind(self) -> str:
@@ -128,9 +131,9 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
             title = TRAITS[operation.kind].done.format(host=name)
             took = duration((operation.finished_at - operation.started_at).total_seconds())
             text = f"The {operation.noun} took {took}."
-            if operation.detail:
+            if problems := operation.detail or " ".join(step.message for step in operation.unfinished_steps):
                 title = f"{title}, with problems"
-                text = f"{text} {capitalized(operation.detail, [name])}"
+                text = f"{text} {capitalized(problems, [name])}"
         case Topic.FAILED if operation is not None:
             title = capitalized(f"{operation.noun} of {name} failed")
             text = operation.detail
@@ -161,6 +164,7 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
         text=text if line.event in NODES or line.alert_id else capitalized(text, [name]),
         url=f"{dashboard_url}{path}",
         line=line,
+        unfinished_steps=operation.unfinished_steps if operation and line.event in _RESULTS else (),
     )
 
 

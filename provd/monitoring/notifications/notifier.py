@@ -350,6 +350,9 @@ def document_of(news: News) -> Mapping[str, object]:
             "hostname": news.line.hostname,
             "host_id": news.line.host_id,
             "operation_id": news.line.operation_id,
+            "unfinished_steps": [
+                {"step": step.step, "message": step.message} for step in news.unfinished_steps
+            ],
             "concern": _alert_of(news.line),
         },
     }

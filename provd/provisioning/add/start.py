@@ -173,7 +173,13 @@ class MachineAdder:
             future = evolve(future, options=network.given_to(future.options))
             facts = await self.rebuilds.preflight.collect(host_id, future=future)
         facts = evolve(
-            facts, choices=evolve(facts.choices, accept_untested=request.accept_untested, chooses_system=True)
+            facts,
+            choices=evolve(
+                facts.choices,
+                accept_untested=request.accept_untested,
+                chooses_system=True,
+                vouches_for_machine=True,
+            ),
         )
         checks = [check for check in run_checks(facts).checks if not _is_answered(check)]
         if facts.profile.network is None and any(check.name == "links" and check.blocks for check in checks):

@@ -52,6 +52,7 @@ from provd.provisioning.callbacks.guest_check import GuestCheck
 from provd.provisioning.callbacks.identity_check import MachineIdentity
 from provd.provisioning.callbacks.lease_check import LeaseCheck
 from provd.provisioning.callbacks.machine_tokens import MachineTokens, answer_context
+from provd.provisioning.callbacks.new_machines import NewMachineQuestions, announce
 from provd.provisioning.callbacks.new_system_reports import NewSystemReports
 from provd.provisioning.callbacks.rehearsal_reports import RehearsalReports
 from provd.proxmox.context import OperationContext
@@ -98,11 +99,13 @@ class InstallerRequests:
         guests: GuestCheck,
         leases: LeaseCheck,
         records: LoaderRecords,
+        new_machines: NewMachineQuestions,
     ) -> None:
         """`mac_of` returns the MAC that uses an address, if known. `clock_difference` asks the cluster."""
         self._guests = guests
         self._leases = leases
         self._records = records
+        self._new_machines = new_machines
         self._config = config
         self._server_types = server_types
         self._app_state = app_state
@@ -236,6 +239,7 @@ class InstallerRequests:
         if trio.current_time() - asked_at > INSTALLER_WAITS_SECONDS:
             raise self._refuse(host, machine, address, "the checks took longer than the installer waits")
         doubt = route_warning(machine, nic, self._mac_of(address)) if plan.address is None else None
+        must_confirm = self._new_machines.must_confirm(host)
 
         def disarm(change: Change) -> None:
             """Record that the answer file is sent, which ends the installer offer, and store it encrypted."""
@@ -260,6 +264,7 @@ class InstallerRequests:
             hardware.keep(change.db, host.id, machine.hardware, change.at)
             identities.update(change.db, host.id, lambda known: known.after_request(machine.identity))
             installed_systems.note_root_hash(change.db, plan.root_password_hash.reveal())
+            announce(change, host, must_confirm=must_confirm)
             operations.keep_answer(
                 change.db,
                 operation.id,

@@ -8,7 +8,7 @@ import trio
 from attrs import frozen
 
 from provd.baremetal.images.installer_access import InstallerAccess
-from provd.baremetal.installer.reports import parse_udev_info
+from provd.baremetal.installer.reports import parse_live_info, parse_udev_info
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import LiveTaskFailed, MachineRefused
@@ -25,6 +25,7 @@ from provd.provisioning.callbacks.guest_check import GuestCheck
 from provd.provisioning.callbacks.inspection_reports import HARDWARE, InspectionReports, parse_lease
 from provd.provisioning.callbacks.installer_log_reports import INSTALLER_LOG, InstallerLogReports
 from provd.provisioning.callbacks.lease_check import LeaseCheck
+from provd.provisioning.callbacks.new_machines import NewMachineQuestions
 from provd.provisioning.callbacks.rehearsal_reports import RehearsalReports
 from provd.provisioning.callbacks.wipe_reports import WipeReports
 from provd.provisioning.progress.last_attempt import RECENT
@@ -63,6 +64,7 @@ class LiveReports:
     rehearsals: RehearsalReports
     guests: GuestCheck
     leases: LeaseCheck
+    new_machines: NewMachineQuestions
     check_state: Callable[[], Awaitable[None]]
 
     async def report(self, host_id: HostId, token: Secret, kind: str, body: bytes, address: str = "") -> str:
@@ -102,6 +104,7 @@ class LiveReports:
             await self.rehearsals.inspected(active, body)
             return f"{INSTALL}\n"
         if kind == LiveReport.INSPECTION:
+            await self.new_machines.inspected(active.host, parse_live_info(body).identity)
             order = await self.disks.inspected(active, body)
             self.leases.note(active, parse_lease(body))
             if order.startswith(ERASE) and not await self._may_erase(active, order, address):

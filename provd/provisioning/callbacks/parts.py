@@ -12,6 +12,7 @@ from provd.provisioning.callbacks.installer_log_reports import InstallerLogRepor
 from provd.provisioning.callbacks.installer_requests import InstallerRequests
 from provd.provisioning.callbacks.lease_check import LeaseCheck
 from provd.provisioning.callbacks.live_reports import LiveReports
+from provd.provisioning.callbacks.new_machines import NewMachineQuestions
 from provd.provisioning.callbacks.wipe_reports import WipeReports
 from provd.proxmox.parts import ProxmoxParts
 from provd.store.parts import CoreParts
@@ -39,6 +40,7 @@ class Callbacks:
         )
         guests = GuestCheck(app_state, proxmox.admin, proxmox.passwords, operations)
         leases = LeaseCheck(app_state, operations, baremetal.boot.mac_of)
+        new_machines = NewMachineQuestions(app_state, proxmox.access.must_confirm)
         requests = InstallerRequests(
             config=config,
             server_types=server_types,
@@ -55,6 +57,7 @@ class Callbacks:
             guests=guests,
             leases=leases,
             records=baremetal.loader_records,
+            new_machines=new_machines,
         )
         wipes = WipeReports(app_state, requests.identity, requests.check_state)
         logs = InstallerLogReports(
@@ -76,6 +79,7 @@ class Callbacks:
                 requests.rehearsals,
                 guests,
                 leases,
+                new_machines,
                 requests.check_state,
             ),
         )

@@ -10,7 +10,7 @@ from provd.cluster.old_volumes.records import list_adopted
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.baremetal.identity import HostIdentity, Identity, parse_label
+from provd.domain.baremetal.identity import HostIdentity, Identity, Question, parse_label
 from provd.domain.cluster.recognition import recognize
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, parse_hostname, parse_reason
@@ -242,12 +242,16 @@ class HostRegistry:
     async def decide_machine(self, host_id: HostId, key: str, by: str, *, accept: bool) -> Host:
         """Accept the machine with the identity `key` as this host, or dismiss it.
 
-        Raises `Conflict` if it no longer waits for a decision, or is installed already.
+        Raises `Conflict` if it no longer waits for a decision, or if it is installed anyway.
         """
 
         def write(change: Change) -> Host:
             host = hosts.get(change.db, host_id)
-            if not accept and BOOTS[host.state] is not Boots.INSTALLER:
+            # Dismissing a new machine would not stop its installation.
+            is_new = (
+                identities.get(change.db, host_id).question(host.state, must_confirm=True) is Question.NEW
+            )
+            if not accept and (is_new or BOOTS[host.state] is not Boots.INSTALLER):
                 raise Conflict(f"{host.hostname} is {host.state}: cancel its operation instead")
             machine = identities.decide(change.db, host_id, key, accept=accept)
             change.note(

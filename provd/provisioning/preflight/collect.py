@@ -14,7 +14,7 @@ from provd.baremetal.protection import Protection
 from provd.cluster.ok_to_stop.facts import Credentials
 from provd.cluster.ok_to_stop.reader import StopFactsReader
 from provd.cluster.ok_to_stop.unavailable import Away
-from provd.config.provisioning import Config
+from provd.config.provisioning import Config, NewMachines
 from provd.config.server_types import ServerTypes
 from provd.domain.baremetal.boot_loaders import Refusal
 from provd.domain.baremetal.power import PowerDriver, PowerFailed
@@ -300,6 +300,8 @@ class Preflight:
             ssh=self._config.ssh,
             inventory=self._config.infrastructure,
             known_machine=identities.get(db, host_id).known,
+            is_machine_confirmed=identities.get(db, host_id).confirmed,
+            confirms_new_machines=self._config.identity is NewMachines.CONFIRM,
             hardware=report.hardware if report is not None else None,
             survey=survey,
             away=Away.read(db),

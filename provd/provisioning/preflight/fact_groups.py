@@ -151,6 +151,9 @@ class RebuildChoices:
     is_addition: bool = False
     """Whether a system that the owner has installed becomes a new node."""
     is_rehearsal: bool = False
+    is_replacement: bool = False
+    vouches_for_machine: bool = False
+    """Whether the request trusts the first machine, names its serial number, or confirms an inspected one."""
     is_other_machine: bool = False
     """Whether a replacement gives the host another machine than that of its old system."""
     revives: bool = False

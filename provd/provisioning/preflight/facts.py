@@ -84,6 +84,9 @@ class RebuildFacts(StopFacts):
     inventory: InfrastructureSection = Factory(InfrastructureSection)
     known_machine: Identity | None = None
     """The host's machine as provd has stored it."""
+    is_machine_confirmed: bool = False
+    confirms_new_machines: bool = False
+    """Whether the configuration lets only confirmed machines join."""
 
     manual_install: ManualSystem | None = None
     """The manual installation that is used, so that provd installs no system itself."""

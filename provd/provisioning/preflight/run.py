@@ -111,6 +111,7 @@ CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (
     # Can it join again?
     quorum.joining,
     ha_at_join.ha_at_join,
+    identity.confirmation,
     identity.address,
     identity.address_in_use,
     new_node.lease,

@@ -7,7 +7,7 @@ from attrs import evolve
 from provd.baremetal import boot_steps
 from provd.baremetal.images.installer_mode import installer_of
 from provd.baremetal.installer import memory
-from provd.baremetal.power.control import BY_HAND
+from provd.baremetal.power.control import ACTION_NEEDED
 from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.cluster.leave import save_config
 from provd.domain.activity import Event, Level, NewActivity
@@ -135,8 +135,10 @@ def _resume(services: Services, change: Change, host: Host, operation: Operation
     if BOOTS[host.state] is Boots.INSTALLER:
         hosts.arm(change.db, host.id, services[HostDeadlines].installer_end(host, operation, change.at))
     if host.state is State.PXE_BOOTED:
-        message = f"The pause may have ended its boot. Action needed: {BY_HAND}"
-        change.note(NewActivity(event=Event.OPERATION_WAITS, message=message, host_id=host.id))
+        message = f"The pause may have ended its boot. {ACTION_NEEDED}"
+        change.note(
+            NewActivity(event=Event.OPERATION_WAITS, message=message, level=Level.WARNING, host_id=host.id)
+        )
 
 
 def _complete(services: Services, change: Change, host: Host, operation: Operation) -> None:

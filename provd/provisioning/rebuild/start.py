@@ -120,7 +120,12 @@ class RebuildStarter:
             restore=request.restore,
             keep_root_password=request.keep_root_password,
         )
-        facts = evolve(facts, choices=evolve(facts.choices, accept_untested=request.accept_untested))
+        choices = evolve(
+            facts.choices,
+            accept_untested=request.accept_untested,
+            vouches_for_machine=request.trust_first_machine,
+        )
+        facts = evolve(facts, choices=choices)
         return run_checks(facts), facts
 
     def require_test(self, host_id: HostId) -> None:

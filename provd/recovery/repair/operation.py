@@ -193,6 +193,7 @@ PROFILE = Definition(
     phases=[Phase(State.READY, "Apply the profile", _APPLY)],
     options=ProfileOptions,
     on_start=_start_profile,
+    strict=True,
 )
 
 REPAIR = Definition(

@@ -285,7 +285,12 @@ class ReplacementReader:
             restoration=Restoration(script_problem=facts.restoration.script_problem),
             hardware=evolve(facts.hardware, disks=None) if facts.hardware is not None else None,
             old_system=evolve(facts.old_system, risks=None),
-            choices=evolve(facts.choices, accept_untested=request.accept_untested),
+            choices=evolve(
+                facts.choices,
+                accept_untested=request.accept_untested,
+                is_replacement=True,
+                vouches_for_machine=request.trust_first_machine or request.serial is not None,
+            ),
         )
         if candidate is None:
             return facts

@@ -130,7 +130,9 @@ def status_view(parts: Parts) -> StatusView:
         "result": checks[0].result if checks else Result.OK,
         "problems": [check_view(check) for check in checks],
         "hosts": {state: states[state] for state in State},
-        "operations": [operation_view(operation) for operation in parts.store.read_cached(operations.active)],
+        "operations": [
+            operation_view(parts, operation) for operation in parts.store.read_cached(operations.active)
+        ],
         "renewal": rollout if rollout is not None and rollout["ended_at"] is None else None,
         "health": cluster_health_view(parts, alerts),
         "forecast": summary_view(parts.recovery.forecasts.current()),

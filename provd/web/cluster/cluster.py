@@ -92,7 +92,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         """Erase hosts, install them and create a cluster with them."""
         if not dry_run:
             started = await parts.provisioning.cluster_creator.start(body, g.actor)
-            return Accepted({"operations": [operation_view(operation) for operation in started]})
+            return Accepted({"operations": [operation_view(parts, operation) for operation in started]})
         reports = await parts.provisioning.cluster_creator.check(body)
         return checked_hosts(reports, whole_cluster=body.name, verb="create")
 

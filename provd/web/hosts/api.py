@@ -18,7 +18,7 @@ from provd.provisioning.preflight.run import BlockedByChecks
 from provd.provisioning.preflight.view import PreflightView, preflight_check_view, report_view
 from provd.provisioning.rebuild.start import RebuildRequest, options_of
 from provd.recovery.repair.options import ProfileOptions
-from provd.status.hosts import delay_of
+from provd.status.waits import delay_of
 from provd.store import hosts, operations
 from provd.store.baremetal import hardware
 from provd.store.host_options import options_to_json
@@ -227,7 +227,8 @@ def blueprint(parts: Parts) -> Blueprint:
             password = body.cluster_password
             erases = wipe is not None
             return _started(
-                await parts.provisioning.decommission_starter.start(host.id, password, g.actor, wipe=erases)
+                parts,
+                await parts.provisioning.decommission_starter.start(host.id, password, g.actor, wipe=erases),
             )
         if wipe is not None:
             raise Invalid(
@@ -255,7 +256,7 @@ def blueprint(parts: Parts) -> Blueprint:
         operation = await parts.operations.start(host_id, Kind.REJOIN, g.actor)
         if body.cluster_password is not None:
             parts.proxmox.passwords.give(operation.id, body.cluster_password)
-        return _started(operation)
+        return _started(parts, operation)
 
     @api.post("/hosts/<id:host_id>/apply-profile")
     @endpoint
@@ -266,13 +267,13 @@ def blueprint(parts: Parts) -> Blueprint:
     ) -> Accepted[OperationView]:
         """Apply the profile of a running cluster node again. Changes only what differs."""
         options = ProfileOptions(only_repository=only_repository)
-        return _started(await parts.operations.start(host_id, Kind.PROFILE, g.actor, options))
+        return _started(parts, await parts.operations.start(host_id, Kind.PROFILE, g.actor, options))
 
     @api.post("/hosts/<id:host_id>/repair")
     @endpoint
     async def repair_host(host_id: HostId) -> Accepted[OperationView]:
         """Resolve the unfinished steps of a running node: repeat failed steps, and bring its guests back."""
-        return _started(await parts.operations.start(host_id, Kind.REPAIR, g.actor))
+        return _started(parts, await parts.operations.start(host_id, Kind.REPAIR, g.actor))
 
     @api.post("/hosts/<id:host_id>/rebuild")
     @endpoint
@@ -288,7 +289,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """
         await check_password(parts, host_id, body.cluster_password)
         if not dry_run:
-            return _started(await parts.provisioning.rebuild_starter.start(host_id, body, g.actor))
+            return _started(parts, await parts.provisioning.rebuild_starter.start(host_id, body, g.actor))
         report, facts = await parts.provisioning.rebuild_starter.check(host_id, body)
         plan = parts.sequencer.plan(Kind.REBUILD, facts.host, options_of(body, report, facts))
         view = report_view(report, facts, [row.title for row in plan])
@@ -337,8 +338,8 @@ def blueprint(parts: Parts) -> Blueprint:
     return api
 
 
-def _started(operation: Operation) -> Accepted[OperationView]:
-    return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+def _started(parts: Parts, operation: Operation) -> Accepted[OperationView]:
+    return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
 
 
 def _host_list(parts: Parts, records: Sequence[HostRecord], following: str | None) -> Response:

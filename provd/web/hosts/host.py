@@ -1,6 +1,7 @@
 """The page of one host."""
 
 from collections.abc import Sequence
+from functools import partial
 
 from quart import Blueprint, Response
 
@@ -20,7 +21,8 @@ from provd.domain.text.wording import ending
 from provd.parts import Parts
 from provd.provisioning.progress.last_attempt import last_attempt
 from provd.provisioning.rebuild.steps.join import has_joined
-from provd.status.hosts import delay_of, displayed_host, lacks_password, needs_password
+from provd.status.hosts import displayed_host
+from provd.status.waits import delay_of, lacks_password, needs_password
 from provd.store import activity, inventory_outbox, operations
 from provd.store.baremetal import hardware, identities, rehearsals
 from provd.store.cluster import node_machines, way_back
@@ -118,7 +120,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             can_drain=parts.proxmox.access.credentials.key is not None,
             blocked=blocked_actions(facts),
             type_name=f"{server_type.display_name} ({server_type.key})" if server_type else host.server_type,
-            operations=[operation_view(operation) for operation in facts.past],
+            operations=[operation_view(parts, operation) for operation in facts.past],
             lines=[
                 activity_view(line) for line in read(lambda db: activity.latest(db, RECENT, host_id=host.id))
             ],
@@ -134,6 +136,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
                 parts.baremetal.boot_tracker,
                 parts.baremetal.boot.recorder,
                 read(lambda db: last_attempt(db, host.id)),
+                partial(operation_view, parts),
             ),
             discoveries=DISCOVERIES,
             local_boots=LOCAL_BOOTS,

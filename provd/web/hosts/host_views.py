@@ -15,12 +15,7 @@ from provd.monitoring.health import nodes
 from provd.monitoring.health.nodes import NodeReport
 from provd.parts import Parts
 from provd.provisioning.progress.delays import Delay
-from provd.status.hosts import (
-    Attention,
-    attention_of,
-    idle_attention,
-    unresolved_hosts,
-)
+from provd.status.hosts import Attention, attention_of, idle_attention, unresolved_hosts
 from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db
 from provd.web.json_views import HostView, Time, host_view, rfc3339

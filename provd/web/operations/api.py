@@ -44,13 +44,13 @@ def blueprint(parts: Parts) -> Blueprint:
     async def list_operations(*, host_id: HostId | None = None, limit: Limit = ROWS) -> OperationList:
         """List operations, newest first."""
         latest = read(lambda db: operations.latest(db, limit, host_id=host_id))
-        return {"operations": [operation_view(operation) for operation in latest]}
+        return {"operations": [operation_view(parts, operation) for operation in latest]}
 
     @api.get("/operations/<id:operation_id>")
     @endpoint
     async def show_operation(operation_id: OperationId) -> OperationView:
         """Show an operation."""
-        return operation_view(read(lambda db: operations.get(db, operation_id)))
+        return operation_view(parts, read(lambda db: operations.get(db, operation_id)))
 
     @api.get("/operations/<id:operation_id>/progress")
     @endpoint
@@ -99,13 +99,13 @@ def blueprint(parts: Parts) -> Blueprint:
         if operation.active and operation.ending is Outcome.DONE:
             # This rebuild counts as done, but a rollout must not start the next one.
             await parts.updates.rollouts.pause(f"{g.actor} cancelled operation {operation_id}")
-        return operation_view(await parts.operations.cancel(operation_id, g.actor))
+        return operation_view(parts, await parts.operations.cancel(operation_id, g.actor))
 
     @api.post("/operations/<id:operation_id>/resume")
     @endpoint
     async def resume_operation(operation_id: OperationId) -> OperationView:
         """Resume a paused operation."""
-        return operation_view(await parts.operations.resume_paused(operation_id, g.actor))
+        return operation_view(parts, await parts.operations.resume_paused(operation_id, g.actor))
 
     @api.post("/operations/<id:operation_id>/cluster-password")
     @endpoint

@@ -12,7 +12,7 @@ from provd.domain.updates.results import RECORDED_KINDS
 from provd.parts import Parts
 from provd.provisioning.progress.delays import ON_TIME
 from provd.provisioning.rebuild.steps.join import cannot_be_added_again
-from provd.status.hosts import delay_of, needs_password
+from provd.status.waits import delay_of, needs_password
 from provd.store import activity, operations
 from provd.store.updates import results
 from provd.web.hosts.host import note_of
@@ -49,7 +49,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             )
         )
         return page.draw(
-            operations=[operation_view(operation) for operation in found[:RECENT]],
+            operations=[operation_view(parts, operation) for operation in found[:RECENT]],
             is_paged=bool(before),
             older=found[RECENT - 1].id if len(found) > RECENT else None,
         )
@@ -64,7 +64,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         level = request.args.get("level")
         return page.draw(
             **progress(parts, operation),
-            operation=operation_view(operation),
+            operation=operation_view(parts, operation),
             cannot_be_added_again=host is not None and read(lambda db: cannot_be_added_again(db, host.id)),
             update_result=read(lambda db: results.of(db, operation.id))
             if operation.kind in RECORDED_KINDS and not operation.active

@@ -18,7 +18,7 @@ from provd.domain.steps import StepRow
 from provd.host_os.restore import compare
 from provd.parts import Parts
 from provd.provisioning.rebuild.steps.join import cannot_be_added_again
-from provd.status.hosts import lacks_password
+from provd.status.waits import lacks_password
 from provd.store import activity, hosts
 from provd.store.baremetal import selftests, wipes
 from provd.store.database import Db, now

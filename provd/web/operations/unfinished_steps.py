@@ -13,12 +13,7 @@ from provd.recovery.repair.operation import why_no_repair
 from provd.store import operations, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.web.http.endpoints import endpoint
-
-
-class LeftoverView(TypedDict):
-    step: str
-    """The name of the step that resolves it."""
-    message: str
+from provd.web.json_views import LeftoverView
 
 
 class LeftoverList(TypedDict):

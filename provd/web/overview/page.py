@@ -18,7 +18,8 @@ from provd.domain.operations import Operation
 from provd.monitoring.health.nodes import NodeReport
 from provd.parts import Parts
 from provd.status.alerts import alerts_of
-from provd.status.hosts import attention_of, delay_of, displayed_host
+from provd.status.hosts import attention_of, displayed_host
+from provd.status.waits import delay_of
 from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db, now
 from provd.web.hosts.host import notes_of
@@ -218,7 +219,7 @@ def paused_view(parts: Parts, operation: Operation, host: Host) -> View:
     cluster.
     """
     return {
-        **operation_view(operation),
+        **operation_view(parts, operation),
         "state": host.state,
         "state_since": rfc3339(host.state_since),
         "erases": parts.sequencer.will_erase(operation),

@@ -97,7 +97,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     routes = Blueprint("inspection", __name__)
 
     def accepted(operation: Operation) -> Accepted[OperationView]:
-        return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+        return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
 
     @routes.post("/api/sightings/<mac>/inspect")
     @endpoint

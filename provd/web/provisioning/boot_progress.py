@@ -4,7 +4,7 @@ Also the packet capture of the machine. Nothing here is secret: everyone on the 
 the same packets.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Annotated, Literal, TypedDict
 
@@ -24,12 +24,12 @@ from provd.domain.baremetal.machine_contacts import Hop, TimedContact
 from provd.domain.errors import NotFound
 from provd.domain.hosts import Host, HostId, Mac
 from provd.domain.lifecycle import BOOTS, SETTLED, Boots, State
-from provd.domain.operations import Outcome
+from provd.domain.operations import Operation, Outcome
 from provd.provisioning.progress.last_attempt import STEP_INDEX, Attempt, Goal, Stop, last_attempt
 from provd.store.database import now
 from provd.store.host_changes import AppState
 from provd.web.http.endpoints import Media, endpoint
-from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.json_views import OperationView, Time, rfc3339
 
 CAPTURE = "application/vnd.tcpdump.pcap"
 """The IANA media type of a pcap file."""
@@ -112,7 +112,12 @@ class DownloadView(TypedDict):
     """Seconds. null while nothing moves."""
 
 
-def blueprint(app_state: AppState, boot_tracker: BootTracker, recorder: PacketRecorder) -> Blueprint:
+def blueprint(
+    app_state: AppState,
+    boot_tracker: BootTracker,
+    recorder: PacketRecorder,
+    view_of: Callable[[Operation], OperationView],
+) -> Blueprint:
     """Return the API routes for the steps of a host's PXE boot and for the packet captures."""
     routes = Blueprint("trail", __name__, url_prefix="/api")
 
@@ -122,7 +127,7 @@ def blueprint(app_state: AppState, boot_tracker: BootTracker, recorder: PacketRe
         """Show the steps of a host's last PXE boot."""
         host = app_state.host(host_id)
         attempt = app_state.store.read(lambda db: last_attempt(db, host.id))
-        return boot_progress_view(host, boot_tracker, recorder, attempt)
+        return boot_progress_view(host, boot_tracker, recorder, attempt, view_of)
 
     @routes.get("/hosts/<id:host_id>/packets.pcap")
     @endpoint
@@ -141,7 +146,11 @@ def blueprint(app_state: AppState, boot_tracker: BootTracker, recorder: PacketRe
 
 
 def boot_progress_view(
-    host: Host, boot_tracker: BootTracker, recorder: PacketRecorder, attempt: Attempt | None
+    host: Host,
+    boot_tracker: BootTracker,
+    recorder: PacketRecorder,
+    attempt: Attempt | None,
+    view_of: Callable[[Operation], OperationView],
 ) -> TrailView:
     """Return the steps of a host from PXE boot to its new system: done, expected and missing.
 
@@ -162,7 +171,7 @@ def boot_progress_view(
     return {
         "host_id": host.id,
         "mac": str(host.mac),
-        "operation": operation_view(attempt.operation) if attempt is not None else None,
+        "operation": view_of(attempt.operation) if attempt is not None else None,
         "stations": steps,
         "missing": {"message": missing.message, "at": rfc3339(missing.at)} if missing else None,
         "last": contact_view(last) if last is not None else None,

@@ -114,7 +114,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         """
         if not dry_run:
             operation = await parts.provisioning.system_adder.start(body, g.actor)
-            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
         view = join_view(body, *await parts.provisioning.system_adder.check(body))
         if not wants_fragment():
             return view

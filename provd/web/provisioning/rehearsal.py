@@ -91,7 +91,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """Boot the installer on a host, give it no answer file, and bring the host back. Erases nothing."""
         if not dry_run:
             operation = await parts.rehearsal_starter.start(host_id, body, g.actor)
-            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
         report, _ = await parts.rehearsal_starter.check(host_id, body)
         view = _check_view(report)
         return (

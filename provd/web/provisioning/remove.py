@@ -9,8 +9,7 @@ from quart import Blueprint, Response
 from provd.cluster.undo_advice import commands_by_hand
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host, HostId
-from provd.domain.operations import Guests, Kind
-from provd.domain.steps import UnfinishedStep
+from provd.domain.operations import Guests, Kind, UnfinishedStep
 from provd.domain.text.secrets import Secret
 from provd.parts import Parts
 from provd.provisioning.wipe.disks import check_idle_and_unprotected

@@ -92,7 +92,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """
         if not dry_run:
             operation = await starter.start(body, g.actor)
-            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
         view = _check_view(await starter.checks.check(body))
         return fragment("operations/selftest-checks.html", checked=view) if wants_fragment() else view
 

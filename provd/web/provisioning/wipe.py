@@ -137,7 +137,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """
         await check_password(parts, host_id, body.cluster_password)
         operation = await parts.provisioning.wipe_starter.start(host_id, body, g.actor)
-        return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+        return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
 
     @routes.post("/operations/<id:operation_id>/disks")
     @endpoint

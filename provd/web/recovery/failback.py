@@ -218,7 +218,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
         if not dry_run:
             options = FailbackOptions(orders=body)
             operation = await parts.operations.start(host_id, Kind.FAILBACK, g.actor, options)
-            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
         host = parts.app_state.host(host_id)
         view = await plan_failback(
             parts, host, parts.store.read(lambda db: resolve_orders(db, host, body)).guests

@@ -131,7 +131,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
     async def recover_guests(host_id: HostId, body: GuestOrders) -> Accepted[OperationView]:
         """Start guests on the list, restore them from their backups, or start them from their replicas."""
         operation = await parts.recovery.rescues.order(host_id, body, g.actor)
-        return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+        return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
 
     @api.delete("/hosts/<id:host_id>/guests/<id:vmid>")
     @endpoint

@@ -84,7 +84,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """
         if not dry_run:
             operation = await parts.recovery.move_starter.start(host_id, body, g.actor)
-            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
         report, facts = await parts.recovery.move_starter.check(host_id, body)
         view: MoveCheckView = {
             "host_id": host_id,
@@ -107,6 +107,6 @@ def blueprint(parts: Parts) -> Blueprint:
         if not (view := move_view(parts, host))["can_go_back"]:
             raise Conflict(" ".join(view["next_steps"]) or f"no move of {host.hostname} is prepared")
         operation = await parts.updates.update_starter.end_maintenance(host_id, g.actor)
-        return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+        return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
 
     return api

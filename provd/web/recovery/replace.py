@@ -38,7 +38,7 @@ from provd.provisioning.preflight.view import (
 from provd.recovery.replace import guest_checks
 from provd.recovery.replace.facts import ReplacementFacts, ReplaceRequest
 from provd.recovery.replace.start import options_of
-from provd.status.hosts import needs_password
+from provd.status.waits import needs_password
 from provd.store import hosts
 from provd.store.cluster import node_machines
 from provd.store.database import Db, now
@@ -299,7 +299,7 @@ def blueprint(parts: Parts) -> Blueprint:
                     )
                 body = evolve(body, old_system_is_off=True)
             operation = await parts.recovery.replace_starter.start(host_id, body, g.actor)
-            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
         report, facts = await parts.recovery.replace_starter.check(host_id, body)
         confirmed = await _confirming_rescue(parts, facts) if wants_fragment() else None
         preset = await _with_recommended_guests(body, report, facts) if wants_fragment() else body

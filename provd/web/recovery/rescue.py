@@ -273,7 +273,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
         """
         if not dry_run:
             operation, _ = await parts.recovery.rescues.start(host_id, body, g.actor)
-            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
         plan = await parts.recovery.rescues.plan(host_id, body)
         if request.headers.get("X-Fragment") == "rows":
             return _as_rows(parts, host_id, plan)

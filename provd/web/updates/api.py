@@ -154,7 +154,7 @@ def blueprint(parts: Parts) -> Blueprint:
         An update that is blocked gets status 409 with the blocking `checks`.
         """
         if not dry_run:
-            return _started(await starter.start_node(host_id, g.actor, body))
+            return _started(parts, await starter.start_node(host_id, g.actor, body))
         return checked((await starter.check(host_id, body)).report, Kind.UPDATE)
 
     @api.post("/cluster/update")
@@ -178,7 +178,7 @@ def blueprint(parts: Parts) -> Blueprint:
         A reboot that is blocked gets status 409 with the blocking `checks`.
         """
         if not dry_run:
-            return _started(await parts.updates.restart_starter.start_node(host_id, g.actor, body))
+            return _started(parts, await parts.updates.restart_starter.start_node(host_id, g.actor, body))
         report, _ = await parts.updates.restart_starter.check_node(host_id, body)
         return checked(report, Kind.REBOOT)
 
@@ -200,7 +200,7 @@ def blueprint(parts: Parts) -> Blueprint:
     ) -> Accepted[OperationView] | MemberCheckView | Response:
         """Migrate the guests of a node away, so that you can switch it off."""
         if not dry_run:
-            return _started(await starter.start_maintenance(host_id, g.actor, body))
+            return _started(parts, await starter.start_maintenance(host_id, g.actor, body))
         report = (await starter.checks.start_maintenance(host_id, restart_guests=body.restart_guests)).report
         return checked(report, Kind.MAINTENANCE)
 
@@ -208,13 +208,13 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def end_maintenance(host_id: HostId) -> Accepted[OperationView]:
         """Verify a node that is in maintenance, and bring its guests back."""
-        return _started(await starter.end_maintenance(host_id, g.actor))
+        return _started(parts, await starter.end_maintenance(host_id, g.actor))
 
     return api
 
 
-def _started(operation: Operation) -> Accepted[OperationView]:
-    return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+def _started(parts: Parts, operation: Operation) -> Accepted[OperationView]:
+    return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
 
 
 def _checks_fragment(views: Sequence[MemberCheckView], kind: Kind) -> Response | None:

@@ -107,7 +107,7 @@ def blueprint(parts: Parts) -> Blueprint:
         found = read(lambda db: history.history(db, package=package, limit=limit, offset=offset))
         query = urlencode({"package": package, "limit": limit, "offset": offset + limit})
         return {
-            "runs": [_run_view(run, package) for run in found.runs],
+            "runs": [_run_view(parts, run, package) for run in found.runs],
             "caveat": found.caveat or None,
             "next": f"/api/cluster/updates/history?{query}" if found.has_more else None,
         }
@@ -119,12 +119,12 @@ def blueprint(parts: Parts) -> Blueprint:
         operation = read(lambda db: operations.get(db, operation_id))
         if operation.kind not in RECORDED_KINDS:
             raise NotFound(f"operation {operation_id} is no update and no reboot")
-        return _result_view(UpdateAttempt(operation, read(lambda db: results.of(db, operation_id))))
+        return _result_view(parts, UpdateAttempt(operation, read(lambda db: results.of(db, operation_id))))
 
     return api
 
 
-def _run_view(run: UpdateRun, package: str) -> UpdateRunView:
+def _run_view(parts: Parts, run: UpdateRun, package: str) -> UpdateRunView:
     """Return the API view of an update or reboot run, with only packages whose names contain `package`."""
     return {
         "key": run.key,
@@ -136,19 +136,19 @@ def _run_view(run: UpdateRun, package: str) -> UpdateRunView:
         "scheduled": run.is_scheduled,
         "started_at": rfc3339(run.started_at),
         "ended_at": rfc3339(run.ended_at) if run.ended_at else None,
-        "attempts": [_result_view(attempt, package) for attempt in run.attempts],
+        "attempts": [_result_view(parts, attempt, package) for attempt in run.attempts],
         "not_reached": run.not_reached,
     }
 
 
-def _result_view(attempt: UpdateAttempt, package: str = "") -> UpdateResultView:
+def _result_view(parts: Parts, attempt: UpdateAttempt, package: str = "") -> UpdateResultView:
     """Return what one update or reboot of a node has changed: packages, kernel and interrupted guests.
 
     `package` filters the packages by name.
     """
     result = attempt.result
     return {
-        "operation": operation_view(attempt.operation),
+        "operation": operation_view(parts, attempt.operation),
         "summary": attempt.summary,
         "packages": None if result.packages is None else [*map(_package_view, result.packages_like(package))],
         "unfinished_packages": result.unfinished,

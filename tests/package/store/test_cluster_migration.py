@@ -22,6 +22,7 @@ TABLES = ("hosts", "operations", "images", "activity", "registrations", "sightin
 SINCE = {"concern", "firmware", "ignored", "label", "token_hash", "evidence", "advice"}
 SINCE |= {
     "armed_until",
+    "unfinished_steps",
     "paused",
     "protected",
     "test_minutes",

@@ -7,12 +7,15 @@ from io import BytesIO
 
 import trio
 
+from package.web.page_lab import host_in
+from provd.domain.lifecycle import State
 from provd.web.app import create_app
 from provd.web.http import server
 from provd.web.http.openapi import document
 
 
 async def test_generated_client(parts, tmp_path, monkeypatch):
+    await host_in(parts, State.INSTALLING)
     app = create_app(parts)
     openapi = document(app, "1")
     (tmp_path / "openapi.json").write_text(json.dumps(openapi))
@@ -26,6 +29,7 @@ async def test_generated_client(parts, tmp_path, monkeypatch):
         for operation in (operation for operation in path.values() if "boot" not in operation["tags"]):
             for status in operation["responses"].keys() - {"default"}:
                 assert f"status_code == {status}" in sources[operation["operationId"]]
+    assert [path.stem for path in tmp_path.glob("provd_client/models/*response_default*")] == []
 
     monkeypatch.syspath_prepend(tmp_path)
     async with trio.open_nursery() as nursery:
@@ -44,8 +48,13 @@ def use_client(url):
 
         wanted = models.HostDefinition(mac="52:54:00:00:00:07", server_type="compute", hostname="pve7")
         call("hosts.register_host", body=wanted)
-        assert [host.hostname for host in call("hosts.list_hosts").hosts] == ["pve7"]
+        assert [host.hostname for host in call("hosts.list_hosts").hosts] == ["pve1", "pve7"]
         assert call("hosts.register_host", body=wanted).status == 409
+
+        [operation] = call("operations.list_operations").operations
+        later = operation.to_dict() | {"kind": "a later kind"}
+        later["waiting_for"] = {"reason": "a later reason", "message": "", "request": None, "command": None}
+        assert models.Operation.from_dict(later).to_dict() == later
 
         upload = call("images.begin_upload", body=models.UploadRequest(name="pve.iso", size=1_000_000))
         chunk = types.File(BytesIO(bytes(1000)))

@@ -48,10 +48,15 @@ async def test_an_override_does_not_cover_another_result(tmp_path):
         (tmp_path / "hold").unlink()
         await world.reported(operation, Event.OPERATION_WAITS, "could not read the storage")
         await world.reported(operation, Event.OPERATION_WAITS, "qmrestore")
+        wait = (await world.operation(operation))["waiting_for"]
+        assert wait["reason"] == "blocked"
+        assert "could not read the storage" in wait["message"]
+        assert "qmrestore" not in wait["message"]  # That ends by itself.
         with world.cluster.edit() as state:
             state.faults.broken_paths = []
             state.tasks = []
         await world.reported(operation, Event.CLUSTER_RELEASED)
+        assert (await world.operation(operation))["waiting_for"] is None
 
 
 @pytest.mark.usefixtures("hold")

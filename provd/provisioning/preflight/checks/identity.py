@@ -1,5 +1,6 @@
-"""Whether the name, addresses and node ID of the host are unique."""
+"""Whether the name, addresses and node ID of the host are unique, and whether its machine is confirmed."""
 
+from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.text.wording import listed
 from provd.provisioning.preflight.checks.network import chosen_address, node_address
@@ -48,6 +49,33 @@ def name(facts: RebuildFacts) -> Check:
         "replaces it.",
         listed_as,
         f"Verify that {facts.host.mac} is a network card of that machine.",
+    )
+
+
+def confirmation(facts: RebuildFacts) -> Check | None:
+    """Announce that the operation will wait until the owner confirms the machine, and how to avoid that."""
+    choices = facts.choices
+    joins = facts.survey is not None or bool(choices.new_cluster)
+    if not (facts.confirms_new_machines and joins) or choices.vouches_for_machine or facts.manual_install:
+        return None
+    stored = HostIdentity(known=facts.known_machine, confirmed=facts.is_machine_confirmed)
+    running = facts.machine if facts.machine is not None and facts.machine.has(facts.host.mac) else None
+    if stored.before_rebuild(running).confirmed and not choices.is_other_machine:
+        return None
+    if choices.is_other_machine:
+        ways = f"name its serial number (`serial`): `provd host replace {facts.name} --serial NUMBER`"
+    else:
+        ways = f"register its serial number (`serial`): `provd host edit {facts.name} --serial NUMBER`"
+    trust = ". Or, on a network that you trust, accept the first machine that answers (`trust_first_machine`)"
+    if choices.is_replacement:
+        ways += f"{trust}: `provd host replace {facts.name} --trust-first-machine`"
+    elif not choices.new_cluster:
+        ways += f"{trust}: `provd host rebuild {facts.name} --trust-first-machine`"
+    return warning(
+        "confirmation",
+        f"provd does not know the machine of {facts.name}. It installs the one with the MAC address "
+        f"{facts.host.mac}, and then waits until you confirm it, before it joins the cluster.",
+        advice=f"Confirm it as soon as `provd machine list` shows it. To avoid that wait, {ways}.",
     )
 
 

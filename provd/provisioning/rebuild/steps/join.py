@@ -21,7 +21,7 @@ from provd.cluster.leave.steps import LEAVE_OFFLINE
 from provd.cluster.qdevice.steps import plan_connection
 from provd.cluster.replication.steps import keep_old_disks
 from provd.config.provisioning import NewMachines
-from provd.domain.activity import Event
+from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, JoinFailed, ProvdError
 from provd.domain.hosts import HostId, IPAddress
 from provd.domain.lifecycle import State
@@ -79,6 +79,7 @@ async def _confirm(context: Context) -> str:
             f"waiting for confirmation of this machine: {identity.undecided.described}. Confirm it on "
             f"the dashboard, or with `provd machine confirm {identity.undecided.key}`. A rebuild with "
             "`trust_first_machine` does not wait here",
+            Level.WARNING,
         )
     remaining = (context.services.keys.expiry(context) or now()) - JOIN_TIME - now()
     with trio.move_on_after(max(0.0, remaining.total_seconds())):

@@ -9,12 +9,13 @@ from provd.domain.activity import Activity, Event
 from provd.domain.cluster.cluster import Certificate
 from provd.domain.errors import Invalid, Reason
 from provd.domain.hosts import HostId, OperationId
-from provd.domain.operations import Kind, Operation, Outcome
+from provd.domain.operations import Kind, Operation, Outcome, UnfinishedStep
 from provd.domain.text.secrets import Secret
 from provd.monitoring.notifications import webhook
 from provd.monitoring.notifications.apprise_client import hide
 from provd.monitoring.notifications.certificates import expiring
 from provd.monitoring.notifications.messages import MOST_LISTED, News, message_of, news_of
+from provd.monitoring.notifications.notifier import document_of
 
 NOW = datetime(2026, 12, 17, 21, 0, tzinfo=UTC)
 URL = "http://provd:8080"
@@ -203,3 +204,12 @@ def test_says_what_has_become_of_nodes():
     assert offline.url == f"{URL}/hosts/3"
     assert [message_of([news], 0, URL).kind for news in (offline, back)] == ["failure", "success"]
     assert message_of([offline, back], 0, URL).title == "provd: 1 offline, 1 online again"
+
+
+def test_a_webhook_lists_the_unfinished_steps_of_a_result():
+    left = UnfinishedStep(step="return_guests", message="Its guests are on other nodes.")
+    done = evolve(operation(outcome=Outcome.DONE), unfinished_steps=(left,))
+    data = document_of(news(Event.OPERATION_DONE, done))["data"]
+    assert data["unfinished_steps"] == [{"step": left.step, "message": left.message}]
+    assert data["title"].endswith("with problems")
+    assert document_of(news(Event.OPERATION_PAUSED, done))["data"]["unfinished_steps"] == []

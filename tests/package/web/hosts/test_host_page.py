@@ -23,7 +23,7 @@ from provd.domain.lifecycle import Fact, State
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
-from provd.status.hosts import delay_of
+from provd.status.waits import delay_of
 from provd.store import hosts, operations
 from provd.store.baremetal import hardware
 from provd.store.database import timestamp

@@ -37,6 +37,11 @@ REST = ["report", "phone_home", "ready"]
 EVIL = "<script>alert('1')</script>"
 
 
+def short_view(operation):
+    """Stands for `operation_view`."""
+    return {"id": operation.id, "noun": operation.noun}
+
+
 class World:
     """One host, its boot tracker and packet recorder, in a minimal application."""
 
@@ -54,7 +59,7 @@ class World:
         async def someone() -> None:
             g.actor = "a test"
 
-        self.app.register_blueprint(blueprint(self.app_state, self.boot_tracker, self.recorder))
+        self.app.register_blueprint(blueprint(self.app_state, self.boot_tracker, self.recorder, short_view))
 
     async def host(self, *facts: Fact) -> Host:
         def make(change: Change) -> Host:
@@ -80,7 +85,7 @@ class World:
 
     def view(self, host: Host) -> Mapping[str, Any]:
         attempt = self.store.read(lambda db: last_attempt(db, host.id))
-        return boot_progress_view(host, self.boot_tracker, self.recorder, attempt)
+        return boot_progress_view(host, self.boot_tracker, self.recorder, attempt, short_view)
 
     def messages(self) -> list[str]:
         return [line.message for line in self.store.read(lambda db: activity.after(db, 0, 100))]

@@ -1,0 +1,58 @@
+"""Asks the operator to confirm an unknown machine as soon as it has described itself."""
+
+from collections.abc import Callable
+
+from attrs import field, frozen
+
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.identity import Identity, Question
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.store import activity, hosts, operations
+from provd.store.baremetal import identities
+from provd.store.host_changes import AppState, Change
+from provd.system.rate_limit import RateLimit
+
+
+@frozen(eq=False)
+class NewMachineQuestions:
+    app_state: AppState
+    must_confirm: Callable[[Host], bool]
+    _writes: RateLimit = field(init=False, factory=lambda: RateLimit(burst=5, seconds=60))
+    """Limits the writes, because machines can send any number of reports."""
+
+    async def inspected(self, host: Host, machine: Identity) -> None:
+        """Offer the machine that the live system has reported for confirmation, if it needs one."""
+        identity = self.app_state.store.read(lambda db: identities.get(db, host.id))
+        is_news = identity.after_inspection(machine) != identity
+        if not is_news or not self.must_confirm(host) or not self._writes.allows(host.id):
+            return
+
+        def write(change: Change) -> None:
+            # Once the answer file is sent, the question is about the machine that has got it.
+            if hosts.get(change.db, host.id).state is State.PXE_BOOTED:
+                identities.update(change.db, host.id, lambda known: known.after_inspection(machine))
+                announce(change, host, must_confirm=True)
+
+        await self.app_state.change(write)
+
+
+def announce(change: Change, host: Host, *, must_confirm: bool) -> None:
+    """Log a warning if the host's machine needs a confirmation, once for each machine."""
+    identity = identities.get(change.db, host.id)
+    question = identity.question(hosts.get(change.db, host.id).state, must_confirm=must_confirm)
+    operation = operations.active_on(change.db, host.id)
+    if question is not Question.NEW or identity.undecided is None or operation is None:
+        return
+    command = f"`provd machine confirm {identity.undecided.key}`"
+    earlier = activity.milestones(change.db, operation.id, [Event.HOST_MACHINE_UNCONFIRMED])
+    if not any(command in row.message for row in earlier):
+        message = (
+            f"this machine needs your confirmation before it joins the cluster. If it is yours, run "
+            f"{command}: {identity.undecided.described}"
+        )
+        change.note(
+            NewActivity(
+                event=Event.HOST_MACHINE_UNCONFIRMED, message=message, level=Level.WARNING, host_id=host.id
+            )
+        )
