@@ -1,7 +1,7 @@
 """Errors of commands, by exit code. `deploy/docs/command-line.md` lists the codes."""
 
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import IO, Any
 
 import click
 
@@ -79,3 +79,21 @@ class Unreachable(click.ClickException):
 
 class NotAccepted(Unreachable):
     """The saved login is not valid any more."""
+
+
+class Unfinished(click.ClickException):
+    """The operation is done, but has left steps unfinished. It needs a repair, not a repetition."""
+
+    exit_code = 6
+
+    def show(self, file: IO[Any] | None = None) -> None:
+        click.secho(f"Warning: {self.message}", fg="yellow", file=file, err=True)
+
+
+class TimedOut(click.ClickException):
+    """The time of `--timeout` is over, and the result is open. The code is that of timeout(1)."""
+
+    exit_code = 124
+
+    def show(self, file: IO[Any] | None = None) -> None:
+        click.echo(self.message, file=file, err=True)

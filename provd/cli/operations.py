@@ -1,11 +1,13 @@
 """`provd operation`: rebuilds and other long tasks."""
 
+from collections.abc import Sequence
+
 import click
 
 from provd.cli import views
 from provd.cli.client import Client
-from provd.cli.errors import EXIT_INTERRUPTED, Failed
-from provd.cli.follow import check_outcome, follow, log_after, print_lines
+from provd.cli.errors import EXIT_INTERRUPTED, Failed, Unfinished
+from provd.cli.follow import Follower, check_outcome, log_after, print_lines
 from provd.cli.output import (
     confirm,
     minute,
@@ -18,6 +20,7 @@ from provd.cli.output import (
     yes_option,
 )
 from provd.cli.provisioning.selftest import print_result
+from provd.cli.timeout import or_has_timeout, timeout_option
 from provd.cli.updates.history import print_update_result
 from provd.cli.words import guest_progress, kind_of, title_of
 
@@ -81,8 +84,14 @@ def list_operations(client: Client, everything: bool, output: str) -> None:
 
 
 def state_of(operation: views.OperationView) -> str:
-    """Return an operation's state as text: paused with the reason, its outcome, or `running`."""
-    return f"paused: {operation['paused']}" if operation["paused"] else operation["outcome"] or "running"
+    """Return an operation's state as text: paused or waiting with the reason, its outcome, or `running`."""
+    if operation["paused"]:
+        return f"paused: {operation['paused']}"
+    if (wait := operation["waiting_for"]) is not None:
+        return f"waiting: {wait['reason']}"
+    if operation["outcome"] == "done" and operation["unfinished_steps"]:
+        return "done, with unfinished steps"
+    return operation["outcome"] or "running"
 
 
 @operation.command()
@@ -95,15 +104,19 @@ def show(client: Client, operation: str, output: str) -> None:
     if output == "json":
         print_json(found)
         return
+    wait = found["waiting_for"]
     print_fields(
         {
             "operation": f"{found['id']}, {kind_of(found)} of {found['hostname']}",
             "state": state_of(found),
+            "waits for": wait["message"] if wait else "",
+            "to answer": (wait and wait["command"]) or "",
             "started": f"{minute(found['started_at'])} by {found['started_by']}",
             "finished": minute(found["finished_at"]) if found["finished_at"] else "",
             "reason": found["cause"],
             "last seen": " ".join(found["evidence"]),
             "what to do": " ".join(found["advice"]),
+            "left unfinished": ", ".join(step["step"] for step in found["unfinished_steps"]),
         }
     )
     progress = client.get(f"/api/operations/{found['id']}/progress", returns=views.ProgressView)
@@ -118,26 +131,34 @@ def show(client: Client, operation: str, output: str) -> None:
 
 @operation.command()
 @click.argument("operation")
-@click.option("-f", "--follow", "follows", is_flag=True, help="Show new lines until the operation ends.")
+@click.option(
+    "-f",
+    "--follow",
+    "follows",
+    is_flag=True,
+    callback=or_has_timeout,
+    help="Show new lines until the operation ends.",
+)
+@timeout_option
 @click.pass_obj
 def log(client: Client, operation: str, follows: bool) -> None:
     """Print the log of an operation.
 
-    With -f, the exit code is 1 if the operation does not succeed.
+    With -f, the exit code is 1 if the operation does not succeed, and 6 if it leaves steps unfinished.
     """
-    number = find(client, operation)["id"]
+    found = find(client, operation)
     if not follows:
         after = 0
-        while lines := log_after(client, number, after):
+        while lines := log_after(client, found["id"], after):
             print_lines(lines)
             after = lines[-1]["id"]
         return
+    follower = Follower(client, found)
     try:
-        for lines in follow(client, number):
-            print_lines(lines)
+        follower.print_log()
     except KeyboardInterrupt:
         raise click.exceptions.Exit(EXIT_INTERRUPTED) from None
-    check_outcome(client.get(f"/api/operations/{number}", returns=views.OperationView))
+    check_outcome(follower.operation)
 
 
 @operation.command()
@@ -188,8 +209,8 @@ def resume(
         resumed.append(client.post(f"/api/operations/{found['id']}/resume", returns=views.OperationView))
         if not waits:
             finish(client, resumed.pop(), False, output)
-    for started in resumed:  # One may wait for another, so all run before the first is followed.
-        finish(client, started, True, output)
+    # One may wait for another, so all run before the first is followed.
+    finish_all(client, resumed, True, output)
 
 
 @operation.command()
@@ -214,20 +235,33 @@ def idle_host(client: Client, name: str) -> views.HostView:
 def finish(client: Client, started: views.OperationView, waits: bool, output: str) -> None:
     """Report that an operation has started, or with `waits` follow it to its end and print the result.
 
-    With `waits`, it raises `Failed` unless the operation succeeds.
+    With `waits`, it raises `Failed` unless the operation succeeds, `Unfinished` and `TimedOut`.
     """
     title = title_of(started)
     if waits:
         from provd.cli.wait import wait
 
-        started = wait(client, started)
+        started = wait(client, started, output)
     if output == "json":
         print_json(started)
     if waits:
         print_update_result(client, started, err=True)
+        if started["outcome"] == "done":
+            click.echo(f"Done: {title}", err=True)
+            if started["detail"]:
+                click.secho(f"Warning: {started['detail']}", fg="yellow", err=True)
         check_outcome(started)
-        click.echo(f"Done: {title}", err=True)
-        if started["detail"]:
-            click.secho(f"Warning: {started['detail']}", fg="yellow", err=True)
     elif output != "json":
         click.echo(f"Started {title}. To follow it: provd operation log -f {started['id']}", err=True)
+
+
+def finish_all(client: Client, started: Sequence[views.OperationView], waits: bool, output: str) -> None:
+    """Run `finish` for each operation. `Unfinished` is raised last, so that it means that all are done."""
+    messages = []
+    for operation in started:
+        try:
+            finish(client, operation, waits, output)
+        except Unfinished as exc:
+            messages.append(exc.message)
+    if messages:
+        raise Unfinished("\n".join(messages))

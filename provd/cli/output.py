@@ -15,6 +15,7 @@ from click.shell_completion import CompletionItem
 from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.errors import WrongUse
+from provd.cli.timeout import or_has_timeout, timeout_option
 from provd.domain.text.channels import Channel, in_words_of
 from provd.domain.text.labels import check_words
 from provd.domain.text.wording import duration
@@ -57,7 +58,6 @@ output_option = click.option(
     help="How to print the result.",
 )
 yes_option = click.option("-y", "--yes", is_flag=True, help="Do not ask for confirmation.")
-wait_option = click.option("--wait", "waits", is_flag=True, help="Show the progress until it is done.")
 dry_run_option = click.option("--dry-run", is_flag=True, help="Only show the checks, and what would happen.")
 test_option = click.option(
     "--test",
@@ -75,8 +75,16 @@ guests_option = click.option(
 host_argument = click.argument("host", shell_complete=complete_host)
 
 
+def wait_option(command: Command) -> Command:
+    """Add `--wait` and its `--timeout`."""
+    wait = click.option(
+        "--wait", "waits", is_flag=True, callback=or_has_timeout, help="Show the progress until it is done."
+    )
+    return wait(timeout_option(command))
+
+
 def operation_options(command: Command) -> Command:
-    """Add `--dry-run`, `--wait` and `--yes`, which each command takes that starts an operation."""
+    """Add `--dry-run`, `--wait`, `--timeout` and `--yes`, for a command that starts an operation."""
     return dry_run_option(wait_option(yes_option(command)))
 
 

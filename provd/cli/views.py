@@ -69,6 +69,7 @@ if TYPE_CHECKING:
     from provd.web.json_views import ActivityView as ActivityView
     from provd.web.json_views import BuildView as BuildView
     from provd.web.json_views import HostView as HostView
+    from provd.web.json_views import LeftoverView as LeftoverView
     from provd.web.json_views import NodeHealthView as NodeHealthView
     from provd.web.json_views import OperationView as OperationView
     from provd.web.json_views import SightingView as SightingView
@@ -124,6 +125,7 @@ if TYPE_CHECKING:
     from provd.web.updates.history_api import UpdateRunView as UpdateRunView
     from provd.web.updates.rollout import RenewalStatus as RenewalStatus
     from provd.web.updates.rollout import RenewalView as RenewalView
+    from provd.web.updates.rollout import RenewedHostView as RenewedHostView
     from provd.web.updates.schedule import ScheduleStatus as ScheduleStatus
 else:
 

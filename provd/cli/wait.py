@@ -13,8 +13,9 @@ from rich.text import Text
 
 from provd.cli import views
 from provd.cli.client import Client
-from provd.cli.errors import EXIT_INTERRUPTED, Failed, Unreachable
-from provd.cli.follow import epoch_seconds, follow, print_lines
+from provd.cli.errors import EXIT_INTERRUPTED, Failed, TimedOut, Unreachable
+from provd.cli.follow import Follower, epoch_seconds, wait_lines
+from provd.cli.output import print_json
 from provd.cli.words import guest_progress, title_of
 from provd.domain.text.wording import capitalized, duration
 from provd.system import clock
@@ -39,22 +40,22 @@ class Steps:
         self.warning = ""
         """The last warning in the log."""
 
-    def update(self, operation_id: int, lines: Sequence[views.ActivityView] = ()) -> None:
-        """Fetch the operation's current state, steps, guests and notes from the API.
-
-        `lines` are the new ones of its log.
-        """
+    def note_warnings(self, lines: Sequence[views.ActivityView]) -> None:
+        """Remember the last warning among these new lines of the log."""
         self.warning = next(
             (line["message"] for line in lines[::-1] if line["level"] == "warning"), self.warning
         )
-        self.operation = self._client.get(f"/api/operations/{operation_id}", returns=views.OperationView)
-        progress = self._client.get(f"/api/operations/{operation_id}/progress", returns=views.ProgressView)
+
+    def update(self, operation: views.OperationView) -> None:
+        """Show this state of the operation, with its steps, guests and notes from the API."""
+        self.operation = operation
+        progress = self._client.get(f"/api/operations/{operation['id']}/progress", returns=views.ProgressView)
         self.steps = progress["steps"]
         self.guests = progress["guests"]
         self.notes = []
         with suppress(Failed):  # A removal and a test installation end with their host.
             self.notes = list(notes(self._client, self.operation))
-        if self.operation["active"] and self.warning:
+        if self.operation["active"] and self.warning and not self.operation["waiting_for"]:
             self.notes.append(f"Last warning: {self.warning}")
         if self.operation["active"] and (percent := progress.get("installer_percent")) not in (None, 100):
             self.notes.append(f"Installer at {percent}%: {progress['installer_step']}")
@@ -83,45 +84,39 @@ def notes(client: Client, operation: views.OperationView) -> list[str]:
     """Return lines that say what an active operation waits for, and what the user can do about it."""
     if not operation["active"] or operation["host_id"] is None:
         return []
+    if lines := wait_lines(operation):
+        return lines
     host = client.get(f"/api/hosts/{operation['host_id']}", returns=views.HostView)
-    match host["attention"]:
-        case "machine":
-            return ["Confirm that this is your machine: provd machine list"]
-        case "disks" if operation["kind"] == "rebuild":
-            return [f"Select the disk to install on: provd operation disks {operation['id']}"]
-        case "disks":
-            return [f"Select the disks to erase: provd host erase {host['hostname']}"]
-        case "password":
-            return [f"Enter the cluster's password: provd operation password {operation['id']}"]
-        case "paused":
-            return [f"Paused: {operation['paused']}. To continue: provd operation resume {operation['id']}"]
-        case "late" | "refused":
-            late = client.get(f"/api/hosts/{host['id']}/lateness", returns=views.DelayView)
-            first = "It waits for you." if host["attention"] == "refused" else "This takes longer than usual."
-            return [first, *(reason["message"] for reason in late["reasons"])]
     return [f"Waiting for {host['expected']}"] if host["expected"] else []
 
 
-def wait(client: Client, operation: views.OperationView) -> views.OperationView:
+def wait(client: Client, operation: views.OperationView, output: str = "table") -> views.OperationView:
     """Show an operation's progress until it ends, and return its final state.
 
     Without a terminal, its log is shown instead of the steps. Ctrl-C ends the command, but not the operation.
+    So does `TimedOut`, after the operation was printed if `output` is JSON.
     """
     number = operation["id"]
     terminal = sys.stderr.isatty()
     title = capitalized(title_of(operation))
     click.echo(click.style(title, bold=True), err=True)
+    follower = Follower(client, operation)
     try:
         if terminal:
             shown = Steps(client, operation)
             with Live(shown, console=Console(stderr=True), refresh_per_second=8):
-                for lines in follow(client, number):
-                    with suppress(Unreachable):  # `follow` waits for provd
-                        shown.update(number, lines)
+                for lines in follower.batches():
+                    shown.note_warnings(lines)
+                    if not lines:
+                        with suppress(Unreachable):  # The follower waits for provd.
+                            shown.update(follower.operation)
         else:
-            for lines in follow(client, number):
-                print_lines(lines, err=True)
-        return client.get(f"/api/operations/{number}", returns=views.OperationView)
+            follower.print_log(err=True)
+        return follower.operation
+    except TimedOut:
+        if output == "json":
+            print_json(follower.operation)
+        raise
     except KeyboardInterrupt:
         click.echo(
             f"\n{title} continues. To follow it: provd operation log -f {number}\n"

@@ -9,7 +9,7 @@ from provd.cli.client import Client, Json
 from provd.cli.cluster.subscription import subscription_field, subscription_option
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.errors import Blocked, raise_if_blocked
-from provd.cli.operations import finish
+from provd.cli.operations import finish_all
 from provd.cli.output import (
     can_ask,
     complete_host,
@@ -87,8 +87,7 @@ def create(
     if output == "json" and not waits:
         print_json(started)
         return
-    for operation in started:
-        finish(client, operation, waits, output)
+    finish_all(client, started, waits, output)
 
 
 def _convert_standalone_node(client: Client, name: str, dry_run: bool, yes: bool, output: str) -> None:

@@ -7,6 +7,7 @@ from provd.cli.client import Client
 from provd.cli.errors import Blocked, WrongUse
 from provd.cli.follow import check_outcome
 from provd.cli.output import complete_host, confirm, output_option, print_checks, print_json, yes_option
+from provd.cli.timeout import timeout_option
 
 PATH = "/api/selftests"
 
@@ -23,6 +24,7 @@ PATH = "/api/selftests"
 @click.option("--keep", type=int, default=0, metavar="MINUTES", help="Keep a failed machine for its console.")
 @click.option("--dry-run", is_flag=True, help="Only run the checks.")
 @click.option("--wait/--no-wait", "waits", default=True, help="Show the progress until it is done (default).")
+@timeout_option
 @click.option("--destroy", is_flag=True, help="Start no test, but destroy the machines that tests have kept.")
 @yes_option
 @output_option
@@ -76,7 +78,7 @@ def _finish(client: Client, operation: views.OperationView, waits: bool, output:
     if waits:
         from provd.cli.wait import wait
 
-        operation = wait(client, operation)
+        operation = wait(client, operation, output)
     result = client.get(f"{PATH}/{number}", returns=views.SelftestView)
     if output == "json":
         print_json({**operation, "selftest": result})

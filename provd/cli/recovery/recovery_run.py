@@ -1,6 +1,7 @@
 """The dialogue of `provd host recover`, which takes each step that the daemon names."""
 
 from collections.abc import Sequence
+from contextlib import suppress
 
 import click
 from attrs import define, field
@@ -13,7 +14,7 @@ from provd.cli.consents import (
     open_consents,
     to_go_on,
 )
-from provd.cli.errors import Blocked, Failed
+from provd.cli.errors import Blocked, Failed, Unfinished
 from provd.cli.follow import check_outcome
 from provd.cli.operations import finish
 from provd.cli.output import can_ask, choose, confirm, print_checks
@@ -160,7 +161,8 @@ class Recovery:
 
     def _follow(self, started: views.OperationView) -> None:
         """Wait for an operation, or end the command if it only starts the next step."""
-        finish(self.client, started, self.waits, "table")
+        with suppress(Unfinished):  # Later steps may finish them, and `_conclude` lists what remains.
+            finish(self.client, started, self.waits, "table")
         if not self.waits:
             click.echo(f"When it has ended, go on with: provd host recover {self.name}", err=True)
             raise click.exceptions.Exit
@@ -441,7 +443,7 @@ class Recovery:
         self._follow(self.client.post(f"{self.path}/repair", {}, returns=views.OperationView))
 
     def _conclude(self, answer: views.NextStepView) -> None:
-        """Print the result. Raises `Failed` if a guest is not back, or a step is unfinished.
+        """Print the result. Raises `Failed` if a guest is not back, and else `Unfinished` if a step is.
 
         A loss that was known beforehand is no error, but has the same exit code.
         """
@@ -476,7 +478,7 @@ class Recovery:
             unfinished = self.client.get(f"{self.path}/leftovers", returns=views.LeftoverList)["leftovers"]
             click.echo("\n".join(step["message"] for step in unfinished), err=True)
             if answer.get("unfinished_replication") != "copying":
-                raise Failed(
+                raise (Failed if needed else Unfinished)(
                     f"{self.name} is online, but not finished. See: provd host unfinished {self.name}"
                 )
         if needed:

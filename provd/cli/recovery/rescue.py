@@ -10,7 +10,7 @@ from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.confirmation import print_findings, verbose_option
 from provd.cli.consents import lower_votes_option, missing_options, old_system_option, open_consents, to_go_on
-from provd.cli.errors import Blocked, Failed, WrongUse
+from provd.cli.errors import Blocked, Failed, Unfinished, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
     WIDEST,
@@ -153,11 +153,17 @@ def rescue(
             click.echo(why_outdated(guest), err=True)
         return
     accepts = accept_missing or not yes
+    behind = " ".join([*_left_behind(plan, accepts=accepts), *map(why_outdated, refused)])
     if started := start_rescue(client, path, plan, asked, accepts=accepts, yes=yes):
-        finish(client, started, waits, output)
+        try:
+            finish(client, started, waits, output)
+        except Unfinished as exc:
+            if not behind:
+                raise
+            exc.show()  # A guest that is not back decides the exit code.
     elif output == "json":
         print_json(plan)
-    if behind := " ".join([*_left_behind(plan, accepts=accepts), *map(why_outdated, refused)]):
+    if behind:
         raise Failed(behind)
 
 

@@ -1,16 +1,20 @@
 """Shows and follows a rollout: an update, reboot or rebuild of one node after the other."""
 
+from collections.abc import Sequence
+
 import click
 
 from provd.cli import views
 from provd.cli.client import Client
-from provd.cli.errors import EXIT_INTERRUPTED, Failed
-from provd.cli.follow import RETRY_SECONDS, check_outcome, reconnecting
+from provd.cli.errors import EXIT_INTERRUPTED, Failed, TimedOut, Unfinished
+from provd.cli.follow import RETRY_SECONDS, check_outcome, reconnecting, unfinished_message
 from provd.cli.output import minute, print_json, print_table
+from provd.cli.timeout import seconds_left, stopped_waiting
 from provd.cli.words import kind_of
 from provd.system import clock
 
 ROLLOUT = "/api/cluster/renewal"
+CONTINUES = "The rollout continues. To pause it: provd cluster rollout pause"
 
 
 def print_rollout(found: views.RenewalStatus, output: str) -> None:
@@ -56,7 +60,8 @@ def hosts_to_erase(found: views.RenewalStatus, left_out: int | None) -> list[str
 def finish_rollout(client: Client, started: views.RenewalStatus, waits: bool, output: str) -> None:
     """Print a rollout that has started, or with `waits` follow it until it ends or pauses.
 
-    With `waits`, it raises `Failed` unless each node has succeeded.
+    With `waits`, it raises `Failed` unless each node has succeeded, and `TimedOut`. It raises `Unfinished` if
+    the rollout has ended with unfinished steps of its operations, or has paused for them.
     """
     if not waits:
         print_rollout(started, output)
@@ -65,18 +70,38 @@ def finish_rollout(client: Client, started: views.RenewalStatus, waits: bool, ou
     try:
         found = _follow(client, started)
     except KeyboardInterrupt:
-        click.echo("\nThe rollout continues. To pause it: provd cluster rollout pause", err=True)
+        click.echo(f"\n{CONTINUES}", err=True)
         raise click.exceptions.Exit(EXIT_INTERRUPTED) from None
+    except TimedOut as exc:
+        raise TimedOut(f"{exc.message}\n{CONTINUES}") from None
     print_rollout(found, output)
     rollout = _rollout_of(found)
     for host in rollout["hosts"]:
         if host["state"] in ("failed", "cancelled") and host["operation_id"]:
             check_outcome(client.get(f"/api/operations/{host['operation_id']}", returns=views.OperationView))
+    done = [host for host in rollout["hosts"] if host["state"] == "done"]
     if not rollout["ended_at"]:
-        raise Failed(f"The rollout is paused: {rollout['paused']}. To continue: provd cluster rollout resume")
-    done = {host["hostname"] for host in rollout["hosts"] if host["state"] == "done"}
-    if left := [host["hostname"] for host in _rollout_of(started)["hosts"] if host["hostname"] not in done]:
+        paused = f"The rollout is paused: {rollout['paused']}. To continue: provd cluster rollout resume"
+        if unfinished := _still_unfinished(client, done[-1:]):
+            raise Unfinished("\n".join([*unfinished, paused]))
+        raise Failed(paused)
+    names = {host["hostname"] for host in done}
+    if left := [host["hostname"] for host in _rollout_of(started)["hosts"] if host["hostname"] not in names]:
         raise Failed(f"The rollout has ended without {', '.join(left)}")
+    if unfinished := _still_unfinished(client, done):
+        raise Unfinished("\n".join(unfinished))
+
+
+def _still_unfinished(client: Client, done: Sequence[views.RenewedHostView]) -> list[str]:
+    """Return a message for each of these nodes whose operation has left steps that are unfinished now."""
+    messages = []
+    for host in done:
+        operation = client.get(f"/api/operations/{host['operation_id']}", returns=views.OperationView)
+        if left := {step["step"] for step in operation["unfinished_steps"]}:
+            now = client.get(f"/api/hosts/{host['host_id']}/leftovers", returns=views.LeftoverList)
+            if steps := [step for step in now["leftovers"] if step["step"] in left]:
+                messages.append(unfinished_message(operation, steps))
+    return messages
 
 
 def _rollout_of(status: views.RenewalStatus) -> views.RenewalView:
@@ -103,6 +128,8 @@ def _follow(client: Client, found: views.RenewalStatus) -> views.RenewalStatus:
             if rollout.get("waiting") not in (None, reason):
                 reason = rollout["waiting"]
                 click.echo(f"Waiting: {reason}", err=True)
+            if not seconds_left():
+                raise TimedOut(stopped_waiting())
             clock.sleep(RETRY_SECONDS)
         found = reconnecting(client, ROLLOUT, returns=views.RenewalStatus)
     raise Failed("Another rollout has started meanwhile. For the result, see: provd cluster history")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from provd.cli.errors import Failed
+from provd.cli.errors import Failed, Unfinished
 from provd.cli.follow import check_outcome
 
 
@@ -26,3 +26,13 @@ def test_reports_why_an_operation_failed() -> None:
         "  DHCP request from 52:54:00:AA:BB:CC\n"
         "  Check the BIOS"
     )
+
+
+def test_unfinished_steps_have_their_own_exit_code() -> None:
+    operation = {"id": 17, "kind": "rebuild", "hostname": "pve3", "outcome": "done", "unfinished_steps": []}
+    check_outcome(operation)
+    with pytest.raises(Unfinished) as unfinished:
+        check_outcome(operation | {"unfinished_steps": [{"step": "profile", "message": "No package."}]})
+    assert unfinished.value.exit_code == 6
+    assert "No package." in unfinished.value.message
+    assert "provd host unfinished pve3" in unfinished.value.message

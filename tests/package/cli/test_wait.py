@@ -3,7 +3,7 @@
 from provd.cli.errors import Failed
 from provd.cli.wait import Steps
 
-RUNNING = {"active": True, "host_id": 5}
+RUNNING = {"id": 1, "active": True, "host_id": 5, "waiting_for": None}
 
 
 class EndingDaemon:
@@ -12,11 +12,18 @@ class EndingDaemon:
     def get(self, path, returns):
         if path == "/api/hosts/5":
             raise Failed("Host 5 not found")
-        return {"steps": ["last"], "guests": []} if path.endswith("/progress") else RUNNING
+        return {"steps": ["last"], "guests": []}
 
 
 def test_a_host_that_ends_with_its_operation_is_no_error():
     shown = Steps(EndingDaemon(), RUNNING)
-    shown.update(1)
+    shown.update(RUNNING)
     assert shown.steps == ["last"]
     assert shown.notes == []
+
+
+def test_shows_what_the_operation_waits_for():
+    wait = {"reason": "disks", "message": "Select the disks.", "command": "provd operation disks 1"}
+    shown = Steps(EndingDaemon(), RUNNING)
+    shown.update(RUNNING | {"waiting_for": wait})
+    assert shown.notes == ["It waits for you. Select the disks.", "To answer: provd operation disks 1"]

@@ -15,5 +15,8 @@ class CommandClock(clock.WallClock):
     def time(self):
         return float(Path(self._environment["PROVD_UPTIME"]).read_text().split()[0])
 
+    def boot_seconds(self):
+        return self.time()
+
     def sleep(self, seconds):
         subprocess.run(["sleep", str(seconds)], env=self._environment, check=True)
