@@ -82,8 +82,10 @@ def _after_row(seen: Observed, row: Activity, since: datetime, *, is_booting: bo
         return seen
     if hop is not None:
         return _after_step(seen, hop, row.at)
-    if row.event == Event.HOST_RESTARTED:  # Only a rehearsal logs its reboot before the machine can react.
-        return evolve(seen, reached=None, was_sent_to_disk=False) if seen.state in SETTLED else seen
+    if row.event == Event.HOST_RESTARTED:
+        if seen.state in SETTLED:  # Only a rehearsal logs its reboot before the machine can react.
+            return evolve(seen, reached=None, was_sent_to_disk=False)
+        return evolve(seen, at=row.at) if seen.state is State.PXE_READY and seen.reached is None else seen
     if row.event == Event.HOST_OLD_SYSTEM_BOOTED:
         return evolve(seen, runs_old_system=True)
     if row.event == Event.DISKS_ERASING:

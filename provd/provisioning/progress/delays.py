@@ -88,8 +88,9 @@ def _is_stuck(seen: Observed, timing: Timing) -> bool:
 def _is_overdue(seen: Observed, timing: Timing) -> bool:
     """Whether the host has taken twice its usual time, or without one, half the time to its deadline.
 
-    A machine that has sent nothing gets only the time that firmware needs. One that is in its PXE boot gets
-    the time for its next step, however long the earlier ones or the operator have taken.
+    A machine that has sent nothing gets the time that firmware needs, from its reboot on. Its history can
+    only add to that, because an earlier boot may have had no system to shut down. One that is in its PXE boot
+    gets the time for its next step, however long the earlier ones or the operator have taken.
     """
     if timing.allowed is None or timing.is_downloading:
         return False
@@ -106,10 +107,8 @@ def _is_overdue(seen: Observed, timing: Timing) -> bool:
         return not is_watched and expected is not None and silent_seconds > expected.seconds + SHORTEST
     if seen.state is State.INSTALLING and seen.reached in FIRST_HOPS:
         return silent_seconds > INTERRUPTED or waited_seconds > timing.allowed / 2 + INTERRUPTED
-    if timing.usual is not None:
-        limit = MANY_TIMES_USUAL * timing.usual.state_seconds
-    elif seen.state is State.PXE_READY:
-        limit = min(timing.allowed / 2, CONTACT_SECONDS)
-    else:
-        limit = timing.allowed / 2
+    usual = MANY_TIMES_USUAL * timing.usual.state_seconds if timing.usual is not None else None
+    if seen.state is State.PXE_READY:
+        return silent_seconds > max(SHORTEST, min(timing.allowed / 2, CONTACT_SECONDS), usual or 0)
+    limit = usual if usual is not None else timing.allowed / 2
     return waited_seconds > max(SHORTEST, limit) + (FIRST_START if seen.state is State.INSTALLED else 0)

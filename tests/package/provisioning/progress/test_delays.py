@@ -37,15 +37,25 @@ def stopped_after(hop):
 @pytest.mark.parametrize(
     ("seen", "timing", "late"),
     [
-        (observed(), after(200), False),
-        (observed(), after(201), True),
+        # Earlier boots can have been faster, because they had no system to shut down.
+        (observed(), after(300), False),
+        (observed(), after(301), True),
+        (observed(), after(400, usual=evolve(USUAL, state_seconds=200)), False),
+        (observed(), after(401, usual=evolve(USUAL, state_seconds=200)), True),
+        # The time counts from the reboot.
+        (observed(at=START + timedelta(seconds=100)), after(400), False),
+        (observed(at=START + timedelta(seconds=100)), after(401), True),
         (observed(), after(300, usual=None), False),
         (observed(), after(301, usual=None), True),
         (observed(Hop.ANSWER, state=State.INSTALLING), after(900, usual=None), False),
         (observed(Hop.ANSWER, state=State.INSTALLING), after(901, usual=None), True),
         # What usually takes two seconds is not late after five.
-        (observed(), after(60, usual=evolve(USUAL, state_seconds=2)), False),
-        (observed(), after(61, usual=evolve(USUAL, state_seconds=2)), True),
+        (
+            observed(Hop.ANSWER, state=State.INSTALLING),
+            after(60, usual=evolve(USUAL, state_seconds=2)),
+            False,
+        ),
+        (observed(Hop.ANSWER, state=State.INSTALLING), after(61, usual=evolve(USUAL, state_seconds=2)), True),
         # A new system without internet access calls home 90 s later than usual.
         (observed(state=State.INSTALLED), after(290), False),
         (observed(state=State.INSTALLED), after(291), True),
