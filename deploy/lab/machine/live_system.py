@@ -133,11 +133,13 @@ class LiveSystem:
             "bios": not self.hardware.uefi,
             "dmi": known["dmi"],
             "network_interfaces": [
-                {"link": f"eth{number}", "mac": nic.mac, "carrier": nic.wired}
+                {"link": f"eth{number}", "mac": nic.mac, "driver": nic.driver, "carrier": nic.wired}
                 | ({"volatile": True} if nic.is_volatile else {})
                 for number, nic in enumerate(self.hardware.nics)
             ],
             "network_entries": self.network_entries,
+            "firmware": " ".join(self.hardware.bios.values()),
+            "processor": self.hardware.cpu_model,
             "memory_mib": (self.hardware.memory * 63 // 64) >> 20,
             "disks": [
                 {

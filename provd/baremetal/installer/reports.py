@@ -15,7 +15,7 @@ from typing import Annotated, TypeVar
 from attrs import Factory, evolve, frozen
 from cattrs import override
 
-from provd.domain.baremetal.hardware import MAX_NAME, Disk, Hardware, Link, hardware_name
+from provd.domain.baremetal.hardware import MAX_NAME, BootedHardware, Disk, Hardware, Link, hardware_name
 from provd.domain.baremetal.identity import Identity, real_serials, real_uuid
 from provd.domain.baremetal.wipe import DiskState, WipedDisk, with_unique_names
 from provd.domain.disks.contents import Content, content
@@ -60,6 +60,11 @@ def _links(entries: Objects) -> tuple[Link, ...]:
 def _connected(entries: Objects) -> tuple[Link, ...]:
     """Return the valid reported NICs that have a carrier."""
     return _links(tuple(entry for entry in entries if _is_true(entry.get("carrier"))))
+
+
+def _drivers(entries: Objects) -> Mapping[Mac, str]:
+    """Return the driver of each valid reported NIC."""
+    return {link.mac: hardware_name(entry.get("driver")) for entry in entries if (link := _link(entry))}
 
 
 def _link(entry: Mapping[str, object]) -> Link | None:
@@ -311,6 +316,18 @@ class LiveInfo(MachineInfo):
     bios: bool | None = None
     read_only: bool = False
     """Whether the machine would follow no order to erase, as before a hardware test."""
+    processor: Annotated[str, hardware_name] = ""
+    firmware: Annotated[str, hardware_name] = ""
+    drivers: Annotated[Mapping[Mac, str], override(rename="network_interfaces"), _drivers] = Factory(dict)
+
+    def booted_hardware(self, mac: Mac) -> BootedHardware:
+        """Return the hardware of a machine that has booted from the NIC `mac`."""
+        return BootedHardware(
+            processor=self.processor,
+            firmware=self.firmware,
+            memory_mib=self.memory_mib,
+            driver=self.drivers.get(mac, ""),
+        )
 
     @property
     def described(self) -> str:

@@ -8,6 +8,7 @@ import trio
 from attrs import evolve, field, frozen
 
 from provd.domain.baremetal.boot_loaders import LoaderRecord, Refusal
+from provd.domain.baremetal.hardware import BootedHardware
 from provd.domain.baremetal.live_attempt import LiveAttempt
 from provd.domain.baremetal.machine_contacts import BootContact
 from provd.domain.errors import StoreUnavailable
@@ -50,6 +51,10 @@ class LoaderRecords:
     def set_refusal(self, host: Host, refusal: Refusal | None) -> None:
         """Record why the machine's installer got no answer file, or that it got one."""
         self._put(host, evolve(self.of(host), refusal=refusal))
+
+    def set_hardware(self, host: Host, booted: BootedHardware) -> None:
+        """Record what the machine has said about itself during its boot."""
+        self._put(host, evolve(self.of(host), hardware=booted))
 
     def _put(self, host: Host, record: LoaderRecord) -> None:
         if record != self.of(host):

@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 from typing import Self
 
-from attrs import evolve, frozen
+from attrs import Factory, evolve, frozen
 
-from provd.domain.baremetal.hardware import Link
+from provd.domain.baremetal.hardware import BootedHardware, Link
 from provd.domain.baremetal.live_attempt import LiveAttempt
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 
@@ -41,6 +41,8 @@ class LoaderRecord:
     live_attempt: LiveAttempt | None = None
     refusal: Refusal | None = None
     """The result of its last request for an answer file, unless it got one."""
+    hardware: BootedHardware = Factory(BootedHardware)
+    """For reports of faults."""
 
     @property
     def description(self) -> str:

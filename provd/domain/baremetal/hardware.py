@@ -194,6 +194,17 @@ class Hardware:
         return not self.links or any(link.mac == mac for link in self.links)
 
 
+@frozen(kw_only=True)
+class BootedHardware:
+    """What a machine has said about itself during a PXE boot. Unlike `Hardware`, it needs no installation."""
+
+    processor: str = ""
+    firmware: str = ""
+    memory_mib: int | None = None
+    driver: str = ""
+    """The driver of the NIC that boots."""
+
+
 _LISTED = re.compile(r"/dev/(([hs]|x?v)d[a-z]+|nvme\d+n\d+|cciss/c\d+d\d+)")
 """The disks that Proxmox VE lists. The installer reports others too, such as SD cards."""
 

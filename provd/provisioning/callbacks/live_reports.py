@@ -5,14 +5,15 @@ from collections.abc import Awaitable, Callable
 from enum import StrEnum
 
 import trio
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.baremetal.images.installer_access import InstallerAccess
 from provd.baremetal.installer.reports import parse_live_info, parse_udev_info
+from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import LiveTaskFailed, MachineRefused
-from provd.domain.hosts import HostId
+from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import ANSWERED, Boots, State
 from provd.domain.operations import Kind
 from provd.domain.provisioning.install_plan import InstallPlan
@@ -66,6 +67,7 @@ class LiveReports:
     leases: LeaseCheck
     new_machines: NewMachineQuestions
     check_state: Callable[[], Awaitable[None]]
+    records: LoaderRecords
 
     async def report(self, host_id: HostId, token: Secret, kind: str, body: bytes, address: str = "") -> str:
         """Authenticate a report of the live system, handle it according to `kind`, and return the response.
@@ -75,7 +77,9 @@ class LiveReports:
         if kind == HARDWARE:
             inspections = InspectionReports(self.app_state, self.installer_access, self.wipe_reports)
             order = await inspections.report(host_id, token, body, address)
-            self.installer_access.stuck_live_systems.set_stuck(self.app_state.host(host_id), False)
+            host = self.app_state.host(host_id)
+            self.installer_access.stuck_live_systems.set_stuck(host, False)
+            self._note_hardware(host, body)
             return order
         if kind == NO_ANSWER:
             if self._is_withdrawn(host_id, token):
@@ -99,6 +103,12 @@ class LiveReports:
         ):
             raise MachineRefused(f"{sender} is no network card of {active.host.hostname}")
         self.app_state.last_contact_at[host_id] = trio.current_time()
+        if kind == LiveReport.INSPECTION:
+            self._note_hardware(active.host, body)
+        elif udev is not None and (driver := udev.drivers.get(active.host.mac)):
+            self.records.set_hardware(
+                active.host, evolve(self.records.of(active.host).hardware, driver=driver)
+            )
         is_rehearsal = active.operation.kind is Kind.REHEARSAL
         if is_rehearsal and kind == LiveReport.INSPECTION:
             await self.rehearsals.inspected(active, body)
@@ -120,6 +130,9 @@ class LiveReports:
         elif kind == LiveReport.FAILED:
             await self.runner.fail(active.operation.id, LiveTaskFailed(text))
         return "noted\n"
+
+    def _note_hardware(self, host: Host, body: bytes) -> None:
+        self.records.set_hardware(host, parse_live_info(body).booted_hardware(host.mac))
 
     async def _may_erase(self, active: ActiveHost, order: str, address: str) -> bool:
         """Run the last checks before an order to erase, and record the order if they pass."""

@@ -81,5 +81,6 @@ class Callbacks:
                 leases,
                 new_machines,
                 requests.check_state,
+                baremetal.loader_records,
             ),
         )

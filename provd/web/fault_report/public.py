@@ -13,6 +13,7 @@ from contextlib import ExitStack
 from attrs import frozen
 
 from provd import __version__
+from provd.domain.baremetal.boot_loaders import LoaderRecord
 from provd.domain.baremetal.hardware import Disk, Hardware
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.baremetal.rehearsal import Rehearsal
@@ -90,12 +91,18 @@ def _fields(report: "_Report") -> Mapping[str, Callable[[], object]]:
         "Boot loaders": lambda: report.boot_keywords(_LOADER),
         "Installer": report.installer,
         "Model": report.model,
-        "Processor": lambda: report.reported(report.hardware.processor),
-        "Firmware": lambda: report.reported(report.hardware.firmware),
+        "Processor": lambda: report.reported(
+            report.last_boot.hardware.processor or report.hardware.processor
+        ),
+        "Firmware": lambda: report.reported(report.last_boot.hardware.firmware or report.hardware.firmware),
         "Secure Boot, last seen": report.secure_boot,
-        "Memory": lambda: about.memory_size(report.hardware.memory_mib),
+        "Memory": lambda: about.memory_size(
+            report.last_boot.hardware.memory_mib or report.hardware.memory_mib
+        ),
         "Network cards": lambda: len(report.hardware.links),
-        "Network driver": lambda: report.reported(report.rehearsal.driver),
+        "Network driver": lambda: report.reported(
+            report.last_boot.hardware.driver or report.rehearsal.driver
+        ),
         "Disks": report.disks,
     }
 
@@ -126,6 +133,12 @@ class _Report:
         if stored is None:
             raise Missing("the machine has not reported its hardware")
         return stored.hardware
+
+    @property
+    def last_boot(self) -> LoaderRecord:
+        """What provd has seen of the machine's PXE boots. It has hardware also if no installation ended."""
+        host = about.host_of(self.db, self.operation)
+        return boot_loaders.get(self.db, host.id, host.mac)
 
     def reported(self, text: str) -> str:
         """Return a text from a machine, or `withheld` if it may identify anything. Owners can edit DMI."""
@@ -186,9 +199,7 @@ class _Report:
         return f"{image.product} {_version(image.release)}"
 
     def secure_boot(self) -> str:
-        host = about.host_of(self.db, self.operation)
-        is_on = boot_loaders.get(self.db, host.id, host.mac).secure_boot
-        return {True: "on", False: "off", None: ""}[is_on]
+        return {True: "on", False: "off", None: ""}[self.last_boot.secure_boot]
 
     def model(self) -> str:
         rehearsed = self.rehearsal.product if self.operation.kind is Kind.REHEARSAL else ""

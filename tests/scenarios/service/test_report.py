@@ -9,10 +9,12 @@ from pathlib import Path
 from secrets import token_bytes, token_urlsafe
 
 import pytest
+import trio
 
 from deploy.lab.homelab import free_port
 from deploy.lab.machine.ssh.relay import Relay
 from provd import __version__
+from provd.baremetal.pxe.loader_records import WRITE_SECONDS
 from provd.store.admin.settings import seal_context
 from provd.system.keys import Seal
 from support.daemon.canary import Evidence
@@ -162,6 +164,7 @@ async def test_the_report_of_a_failed_rebuild_has_no_secret(
         assert "Calling low-level installer" in remote.out, remote.err
         assert found_in(remote.out, secrets) == set()
         unknown = await run(str(tmp_path / "unknown.txt"), "9")
+        await trio.sleep(2 * WRITE_SECONDS)  # In simulated time, until the record of the boot is saved.
         public = [await provd("report", "--public", config=world.lab.configuration)]
         await world.kill()
         files = [world.database, world.database.with_name("provd.db-wal")]
@@ -170,10 +173,16 @@ async def test_the_report_of_a_failed_rebuild_has_no_secret(
         public.append(await provd("report", "--public", config=world.lab.configuration))
         assert [file.read_bytes() for file in files] == before
 
-    private = ("nuc1", "pve1", "127.", "/", machine.mac, machine.serial, machine.hardware.disks[0].serial)
+    private = ("nuc1", "pve1", "127.", " /", machine.mac, machine.serial, machine.hardware.disks[0].serial)
     for ended in public:
         assert "Operation: installation failed\n" in ended.out
         assert "Model: NUC13ANHi5\n" in ended.out
+        assert (
+            "Processor: 13th Gen Intel(R) Core(TM) i5-1340P\nFirmware: ANRPL357.0031 10/12/2023\n"
+            in ended.out
+        )
+        assert "Network driver: igc\n" in ended.out
+        assert "Memory: unknown" not in ended.out
         assert found_in(ended.out, secrets) == set()
         assert [value for value in private if value in ended.out] == []
     assert unknown.status == 1

@@ -114,6 +114,8 @@ describe_machine() {
     printf '"network_entries": [%s], ' "$(leading_network_entries)"
     [ -d /sys/firmware/efi ] && bios=false || bios=true
     printf '"bios": %s, ' $bios
+    printf '"firmware": "%s %s", ' "$(text $dmi/bios_version)" "$(text $dmi/bios_date)"
+    printf '"processor": "%s", ' "$(sed -n 's/^model name[^:]*://p' /proc/cpuinfo 2>/dev/null | head -n 1 | clean)"
     kib=$(awk '/^MemTotal/ { print $2 }' /proc/meminfo 2>/dev/null)
     printf '"memory_mib": %s, "network_interfaces": [' $((${kib:-0} / 1024))
     comma=
@@ -123,6 +125,7 @@ describe_machine() {
         case "$(text "/sys/class/net/$link/addr_assign_type") $(text "/sys/class/net/$link/device/modalias")" in
             "1 "* | *" usb"*) printf '"volatile": true, ' ;;
         esac
+        printf '"driver": "%s", ' "$(sed -n 's/^DRIVER=//p' "/sys/class/net/$link/device/uevent" 2>/dev/null | clean)"
         printf '"carrier": %s}' $carrier
         comma=', '
     done

@@ -10,8 +10,10 @@ from package.baremetal.live_system.loop_disks import SIZE, Machine
 from package.baremetal.live_system.loop_disks import pytestmark as pytestmark
 from provd.baremetal.installer.reports import parse_live_info
 from provd.baremetal.live_system.system import find_program, libraries
+from provd.domain.baremetal.hardware import BootedHardware
 from provd.domain.disks.contents import CEPH, DATA_FILES, GUEST_VOLUMES, LUKS, LVM, Content
 from provd.domain.disks.pool_member import PoolMember
+from provd.domain.hosts import Mac
 from support.timeouts import TIMEOUT
 from support.zfs_label import vdev, zfs_label
 
@@ -28,14 +30,18 @@ def machine(tmp_path):
         yield machine
 
 
-def inspect(machine, sleep=":", field="contents"):
+def describe(machine, sleep=":"):
     script = f"""
         sleep() {{ {sleep}; }}; load_drivers() {{ :; }}
         . /inspect.sh; wait_for_disks; describe_machine
     """
     command = [find_program("chroot"), machine.root, "/bin/sh", "-c", script]
     output = subprocess.check_output(command, env={"PATH": "/bin"}, timeout=TIMEOUT)
-    return {disk.device: getattr(disk.disk, field) for disk in parse_live_info(output).disks}
+    return parse_live_info(output)
+
+
+def inspect(machine, sleep=":", field="contents"):
+    return {disk.device: getattr(disk.disk, field) for disk in describe(machine, sleep).disks}
 
 
 def add(machine, name, start=b"", end=b""):
@@ -135,3 +141,20 @@ def test_loads_the_driver_of_a_device_without_the_file_modalias(machine):
     script = ". /functions.sh; xargs() { cat; }; load_drivers"
     command = [find_program("chroot"), machine.root, "/bin/sh", "-c", script]
     assert b"mmc:block" in subprocess.check_output(command, env={"PATH": "/bin"}, timeout=TIMEOUT).split()
+
+
+def test_reports_processor_firmware_memory_and_network_driver(machine):
+    mac = "02:00:00:00:00:07"
+    for path, text in {
+        "proc/cpuinfo": "model\t\t: 107\nmodel name\t: Intel(R) N100 @ 0.80GHz\n\n" * 2,
+        "proc/meminfo": "MemTotal: 8388608 kB\n",
+        "sys/class/dmi/id/bios_version": '"F12"\n',
+        "sys/class/dmi/id/bios_date": "10/12/2023\n",
+        "sys/class/net/eth7/address": f"{mac}\n",
+        "sys/class/net/eth7/device/uevent": "DRIVER=virtio_net\nMODALIAS=virtio:d00000001\n",
+    }.items():
+        (machine.root / path).parent.mkdir(parents=True, exist_ok=True)
+        (machine.root / path).write_text(text)
+    assert describe(machine).booted_hardware(Mac.parse(mac)) == BootedHardware(
+        processor="Intel(R) N100 @ 0.80GHz", firmware="F12 10/12/2023", memory_mib=8192, driver="virtio_net"
+    )
