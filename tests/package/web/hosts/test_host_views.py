@@ -1,13 +1,18 @@
 """Hosts in the API: delays, usual times and earlier operations."""
 
+from datetime import timedelta
+
+from attrs import evolve
+
 from package.web.page_lab import active, end, get, host_in, register
+from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
 from provd.domain.text.secrets import Secret
 from provd.parts import Parts
-from provd.store import hosts
+from provd.store import activity, hosts
 from provd.store.host_changes import Change
 from provd.web.app import create_app
 from provd.web.hosts.host_views import record_page, single_host_view
@@ -80,6 +85,15 @@ async def test_hosts_that_need_attention_have_a_reason(parts: Parts) -> None:
     marked = {view["state"]: view["attention"] for view in all_hosts(parts)}
     assert marked[State.JOINING] == "password"
     assert marked[State.READY] is None
+
+
+async def test_the_wait_for_a_pxe_request_counts_from_the_reboot(parts: Parts) -> None:
+    host = await host_in(parts, State.PXE_READY)
+    [operation] = active(parts)
+    await parts.app_state.note(NewActivity(event=Event.HOST_RESTARTED, message="rebooted", host_id=host.id))
+    [reboot] = parts.store.read(lambda db: activity.milestones(db, operation.id, [Event.HOST_RESTARTED]))
+    earlier = evolve(host, state_since=reboot.at - timedelta(minutes=1))
+    assert parts.baremetal.boot_tracker.observed(earlier, operation).at == reboot.at
 
 
 async def test_a_late_host_has_reasons(parts: Parts) -> None:
