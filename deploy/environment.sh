@@ -91,6 +91,7 @@ ISO_LAB="ip iproute2
 qemu-system-x86_64 qemu-system-x86
 dnsmasq dnsmasq-base
 qemu-img qemu-utils
+openssl openssl
 /usr/share/OVMF/OVMF_CODE_4M.fd ovmf"
 FIRMWARE_LAB="$ISO_LAB
 qemu-system-aarch64 qemu-system-arm

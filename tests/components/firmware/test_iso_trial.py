@@ -56,15 +56,18 @@ def is_open(path, process):
     return any(link.resolve() == path for link in Path(f"/proc/{process.pid}/fd").iterdir())
 
 
-def test_ctrl_c_leaves_nothing(tmp_path, monkeypatch):
+def test_ctrl_c_leaves_only_the_evidence(tmp_path, monkeypatch):
     """Debian's ordinary busybox is linked dynamically, like this one, and cannot be in the live system."""
     (tmp_path / "bin").mkdir()
     shutil.copy("/bin/true", tmp_path / "bin/busybox")
     monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=os.pathsep)
     with booting_trial(tmp_path) as trial:
         os.killpg(trial.pid, signal.SIGINT)
+        output = trial.stdout.read()
         assert trial.wait() == 130
-    assert not (tmp_path / "evidence").exists()
+    assert 'INTERRUPTED at the step "install pve1, and create the cluster"' in output
+    [evidence] = (tmp_path / "evidence").iterdir()
+    assert "pve1" in (evidence / "provd.log").read_text()
 
 
 def test_a_failure_names_its_step_and_keeps_the_evidence(tmp_path):

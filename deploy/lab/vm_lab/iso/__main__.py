@@ -34,6 +34,8 @@ ISO_STATES = (*LIVE_SYSTEM_STATES, "installing", "installed")
 @define
 class Result:
     status: int = INTERRUPTED
+    steps: trio.CancelScope | None = None
+    """Set while the steps run. A signal then ends only them, so that their evidence is saved."""
 
 
 def main() -> int:
@@ -61,8 +63,8 @@ async def _run_until_signal(options: Options, result: Result) -> None:
                 nursery.cancel_scope.cancel(reason="done")
 
             nursery.start_soon(run_and_end)
-            await anext(signals)
-            nursery.cancel_scope.cancel(reason="interrupted")
+            async for _ in signals:
+                (result.steps or nursery.cancel_scope).cancel(reason="interrupted")
 
 
 async def _run(options: Options, result: Result) -> None:
@@ -73,44 +75,58 @@ async def _run(options: Options, result: Result) -> None:
         timeline.say("The machines use KVM." if kvm else EMULATION_WARNING)
         async with open_iso_lab(state, options.port, token, has_kvm=kvm) as lab:
             trial = Trial(options=options, state=state, lab=lab, timeline=timeline, has_kvm=kvm)
-            result.status = 0 if await conclude(trial) else 1
-            if not options.once and lab.provd.is_running:
+            await conclude(trial, result)
+            if result.status != INTERRUPTED and not options.once and lab.provd.is_running:
                 await _invite(trial)
                 await trio.sleep_forever()
 
 
-async def conclude(trial: Trial) -> bool:
-    """Run the trial, print provd's report and the result, keep the evidence, and return whether it passed."""
+async def conclude(trial: Trial, result: Result) -> None:
+    """Run the trial, print provd's report and the verdict, keep the evidence, and set the exit status."""
     timeline = trial.timeline
     started = trio.current_time()
-    has_passed = False
+    verdict: list[str] = []
     try:
-        steps = await trial.run()
+        with trio.CancelScope() as result.steps:
+            steps = await trial.run()
+            image = trial.state.progress.image
+            assert image is not None
+            verdict = [f"PASSED with {image.name}, after {duration(trio.current_time() - started)}:", *steps]
+            result.status = 0
     except* EXPECTED as group:
         verdict = _describe_failure(trial, cause_of(group))
         timeline.leave("failed")
+        result.status = 1
+    finally:
+        result.steps = None
+    if result.status == INTERRUPTED:
+        verdict = [f"INTERRUPTED {_place(timeline)}. Another Ctrl-C ends without the remaining evidence."]
+        timeline.leave("interrupted")
     else:
-        has_passed = True
-        image = trial.state.progress.image
-        assert image is not None
-        verdict = [f"PASSED with {image.name}, after {duration(trio.current_time() - started)}:", *steps]
+        await _print_report(trial)
+    timeline.say("\n".join(["", *verdict, *trial.warnings.summary]))
+    if result.status != 0 or trial.options.evidence:
+        await evidence.collect(trial.lab, timeline, trial.options.evidence)
+
+
+async def _print_report(trial: Trial) -> None:
     try:
         report = await trial.lab.provd.provd("report", "--public")
-        timeline.say(f"\n$ provd report --public\n{report.strip()}")
+        trial.timeline.say(f"\n$ provd report --public\n{report.strip()}")
     except EXPECTED as error:
-        timeline.say(f"\nThere is no report: {error}")
-    timeline.say("\n".join(["", *verdict]))
-    if not has_passed or trial.options.evidence:
-        await evidence.collect(trial.lab, timeline, trial.options.evidence)
-    return has_passed
+        trial.timeline.say(f"\nThere is no report: {error}")
+
+
+def _place(timeline: Timeline) -> str:
+    state = f", in the state {timeline.state}" if timeline.state else ""
+    return f'at the step "{timeline.step}"{state}'
 
 
 def _describe_failure(trial: Trial, cause: str) -> list[str]:
     options = trial.options
     progress = trial.state.progress
     state = trial.timeline.state
-    place = f", in the state {state}" if state else ""
-    lines = [f'FAILED at the step "{trial.timeline.step}"{place}:', cause]
+    lines = [f"FAILED {_place(trial.timeline)}:", cause]
     started = [machine for machine in trial.lab.machines if machine.process]
     try:  # Whatever has failed first, a changed disk must not stay unnoticed.
         judge.check_data_disks([trial.lab.node(machine) for machine in started])
@@ -137,8 +153,8 @@ async def _invite(trial: Trial) -> None:
     say(f"\n  Dashboard, with a one-time sign-in link: {await lab.provd.sign_in_link()}")
     for machine in lab.machines:
         if machine.on:
-            say(f"  Proxmox VE on {machine.name}: {lab.proxmox_urls[machine.name]}")
-    say(f"  The nodes' user is root, with the password {trial.state.progress.root_password}")
+            login = f"root, with the password {lab.login.passwords[machine.address]}"
+            say(f"  Proxmox VE on {machine.name}: {lab.proxmox_urls[machine.name]} ({login})")
     say("  Ctrl-C stops everything.")
 
 

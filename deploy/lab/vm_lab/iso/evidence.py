@@ -25,9 +25,10 @@ Save = Callable[[Path], Awaitable[None]]
 async def collect(lab: IsoLab, timeline: Timeline, parent: Path | None) -> None:
     """Write the evidence into a new directory in `parent`. What is there stays if this is cancelled."""
     with _new_directory(parent or TEMPORARY_FILES) as directory:
+        timeline.say("The logs of the last operation and of its installer will be in report.txt.")
         timeline.say(f"Saving logs, serial output and screenshots in {directory}")
         (directory / "terminal.txt").write_text("\n".join(timeline.lines) + "\n")
-        logs = {"provd.log": lab.provd.log, "dnsmasq.log": lab.provd.directory / "dnsmasq.log"}
+        logs = {name: lab.provd.directory / name for name in ("provd.log", "dnsmasq.log", "inventory.log")}
         parts: dict[str, Save] = {"report.txt": partial(_save_report, lab.provd)}
         for machine in lab.machines:
             if machine.process is not None:

@@ -1,9 +1,10 @@
-"""Decides whether the nodes are a working cluster. It reads the nodes and their disks, and never asks provd.
+"""Decides whether the nodes are a usable cluster. It asks the nodes and the inventory, and never provd.
 
 Each check raises `Failed`, also if it cannot read what it needs.
 """
 
 import re
+import shlex
 from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
 from subprocess import CompletedProcess
@@ -12,11 +13,22 @@ from attrs import frozen
 
 from deploy.lab.vm_lab.iso import data_disk
 from deploy.lab.vm_lab.iso.errors import Failed
+from deploy.lab.vm_lab.iso.inventory import TYPE_ID, Inventory
+from deploy.lab.vm_lab.iso.proxmox_api import ProxmoxApi
 
 CLUSTER_NAME = "trial"
-SERVICES = ("corosync", "pve-cluster", "pvedaemon", "pveproxy", "pvestatd")
+SERVICES = ("corosync", "pve-cluster", "pvedaemon", "pveproxy", "pvestatd", "pve-ha-crm", "pve-ha-lrm")
 MARKER_FILE = "/etc/trial-marker"
 GUEST_STORAGE = "local-lvm"
+VOLUME_OWNER = 9999
+VOLUME = f"vm-{VOLUME_OWNER}-disk-0"
+LIST_VOLUMES = "lvs --noheadings --options lv_name pve"
+THIN_POOL = "data"
+SSH_TO_NODE = (
+    "PVE::Cluster::cfs_update(); "
+    'exec(@{PVE::SSHInfo::ssh_info_to_command(PVE::SSHInfo::get_ssh_info($ARGV[0]))}, "hostname") or die $!'
+)
+"""Perl that logs in to another node as a migration does, with the host keys that the cluster has for it."""
 
 
 @frozen(kw_only=True)
@@ -25,7 +37,13 @@ class Node:
 
     name: str
     address: str
+    mac: str
     data_disk: Path
+    password: str
+    """The one that root has to have."""
+    api: ProxmoxApi
+    note: Callable[[str], None]
+    """Shows what the judge waits for."""
     run: Callable[[str], Awaitable[CompletedProcess[str]]]
     """Runs a shell command as root."""
 
@@ -59,6 +77,11 @@ async def check_cluster(nodes: Sequence[Node]) -> None:
         await _check_membership(node, nodes)
         await _check_storages(node)
     await _check_root_keys(nodes)
+    for node in nodes:
+        others = [other for other in nodes if other is not node]
+        await _check_api(node, others)
+        for other in others:
+            await _check_ssh(node, other)
 
 
 def check_data_disks(nodes: Sequence[Node]) -> None:
@@ -68,16 +91,20 @@ def check_data_disks(nodes: Sequence[Node]) -> None:
 
 
 async def _check_services(node: Node) -> None:
-    # is-active succeeds if any one of the services is active.
-    states = (await node.read(f"systemctl is-active {' '.join(SERVICES)} || true")).split()
-    if len(states) != len(SERVICES):
-        raise Failed(f"Cannot read the states of the services on {node.name}")
-    for service, state in zip(SERVICES, states, strict=True):
-        if state != "active":
-            raise Failed(f"{service} is not running on {node.name}: systemd says that it is {state}")
+    """The services run, and will start at the next boot."""
+    node.note(f"Checking the services of {node.name}")
+    for question, wanted, fault in (("is-active", "active", "running"), ("is-enabled", "enabled", "enabled")):
+        # Both succeed if any one of the services passes.
+        states = (await node.read(f"systemctl {question} {' '.join(SERVICES)} || true")).split()
+        if len(states) != len(SERVICES):
+            raise Failed(f"Cannot read the states of the services on {node.name}")
+        for service, state in zip(SERVICES, states, strict=True):
+            if state != wanted:
+                raise Failed(f"{service} is not {fault} on {node.name}: systemd says that it is {state}")
 
 
 async def _check_membership(node: Node, nodes: Sequence[Node]) -> None:
+    node.note(f"Checking the quorum on {node.name}")
     status = await node.read("pvecm status")
     fields = dict(re.findall(r"^([A-Za-z ]+): +(.*?) *$", status, re.MULTILINE))
     votes = str(len(nodes))
@@ -91,6 +118,7 @@ async def _check_membership(node: Node, nodes: Sequence[Node]) -> None:
 
 
 async def _check_storages(node: Node) -> None:
+    node.note(f"Checking the storages of {node.name}")
     rows = [line.split() for line in (await node.read("pvesm status")).splitlines()[1:]]
     states = {row[0]: row[2] for row in rows if len(row) > 2}
     for storage in sorted({"local", GUEST_STORAGE, *states}):
@@ -102,6 +130,7 @@ async def _check_root_keys(nodes: Sequence[Node]) -> None:
     """Root accepts the key of each node, and one permanent key beside them: provd's for the cluster."""
     node_keys = {_key(await node.read("cat /root/.ssh/id_rsa.pub")): node.name for node in nodes}
     for node in nodes:
+        node.note(f"Checking root's keys on {node.name}")
         text = await node.read("cat /root/.ssh/authorized_keys*")
         lines = {_key(line): line for line in text.splitlines() if line.strip() and line[0] != "#"}
         if missing := [name for key, name in node_keys.items() if key not in lines]:
@@ -122,16 +151,74 @@ def _key(line: str) -> str:
     return next((word for word in line.split() if word.startswith("AAAA")), line)
 
 
+async def _check_api(node: Node, others: Sequence[Node]) -> None:
+    node.note(f"Logging in to the API of {node.name}")
+    ticket = await node.api.log_in(node.password)
+    for target in (node, *others):
+        node.note(f"Asking the API of {node.name} about {target.name}")
+        await node.api.version_of(target.name, ticket)
+
+
+async def _check_ssh(node: Node, other: Node) -> None:
+    node.note(f"Logging in from {node.name} to {other.name}")
+    command = ["perl", "-MPVE::Cluster", "-MPVE::SSHInfo", "-e", SSH_TO_NODE, other.name]
+    reached = (await node.read(shlex.join(command))).strip().partition(".")[0]
+    if reached != other.name:
+        raise Failed(f"SSH from {node.name} to {other.name} has reached {reached or 'no node'}")
+
+
+async def check_volume(node: Node) -> None:
+    """Check that the disk of a guest can be created and freed.
+
+    LVM has to confirm both, because `pvesm free` succeeds also if its task fails.
+    """
+    node.note(f"Creating and freeing a volume on {GUEST_STORAGE} of {node.name}")
+    await node.read(f"pvesm alloc {GUEST_STORAGE} {VOLUME_OWNER} {VOLUME} 4M")
+    if VOLUME not in await _volumes(node):
+        raise Failed(f"`pvesm alloc` has created no volume on {GUEST_STORAGE} of {node.name}")
+    await node.read(f"pvesm free {GUEST_STORAGE}:{VOLUME}")
+    if VOLUME in await _volumes(node):
+        raise Failed(f"`pvesm free` has left {VOLUME} on {GUEST_STORAGE} of {node.name}")
+
+
+async def _volumes(node: Node) -> list[str]:
+    names = (await node.read(LIST_VOLUMES)).split()
+    if THIN_POOL not in names:
+        raise Failed(f"On {node.name}, `{LIST_VOLUMES}` does not list the thin pool")
+    return names
+
+
+async def check_inventory(node: Node, inventory: Inventory) -> None:
+    """Check that the inventory has the node, under the UUID of its machine."""
+    node.note(f"Looking for {node.name} in the inventory")
+    uuid = (await node.read("grep . /sys/class/dmi/id/product_uuid")).strip().lower()
+    wanted = {"hostname": node.name, "ip": node.address, "mac": node.mac, "server_type_id": TYPE_ID}
+    if (entry := inventory.entry(uuid)) != wanted:
+        raise Failed(f"For {node.name}, the inventory has {entry or 'no entry'} instead of {wanted}")
+
+
+async def check_old_password(node: Node) -> None:
+    """Check that the rebuilt node accepts the root password that was set on its old system."""
+    node.note(f"Logging in to {node.name}")
+    done = await node.run("true")
+    if done.returncode != 0:
+        raise Failed(f"The login to {node.name} with its old root password has failed: {done.stderr.strip()}")
+
+
+async def check_rebooted(node: Node, former_boot: str) -> None:
+    if await boot_of(node) == former_boot:
+        raise Failed(f"{node.name} has not rebooted")
+
+
 async def mark(node: Node, marker: str) -> MarkedSystem:
     """Write the marker into a file of the node."""
     await node.read(f"echo {marker} >{MARKER_FILE} && sync")
-    return MarkedSystem(marker=marker, boot=await _boot(node), file_system=await _file_system(node))
+    return MarkedSystem(marker=marker, boot=await boot_of(node), file_system=await _file_system(node))
 
 
 async def check_rehearsed(node: Node, before: MarkedSystem) -> None:
     """Check that the node has rebooted into the system that it had."""
-    if await _boot(node) == before.boot:
-        raise Failed(f"{node.name} has not rebooted in the rehearsal")
+    await check_rebooted(node, before.boot)
     if await _file_system(node) != before.file_system:
         raise Failed(f"The rehearsal has replaced the root file system of {node.name}")
     await _check_marker(node, before)
@@ -149,8 +236,9 @@ async def _check_marker(node: Node, before: MarkedSystem) -> None:
         raise Failed(f"{MARKER_FILE} on {node.name} has another content than before")
 
 
-async def _boot(node: Node) -> str:
-    return await node.read("cat /proc/sys/kernel/random/boot_id")
+async def boot_of(node: Node) -> str:
+    """Return the ID of the node's present boot."""
+    return await node.read("grep . /proc/sys/kernel/random/boot_id")
 
 
 async def _file_system(node: Node) -> str:

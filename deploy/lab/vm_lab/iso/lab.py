@@ -1,7 +1,7 @@
-"""The closed LAN of a trial, with its router, provd and two machines."""
+"""The closed LAN of a trial, with its router, an inventory, provd and two machines."""
 
 import os
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
 from pathlib import Path
@@ -11,19 +11,26 @@ import trio
 import yaml
 from attrs import frozen
 
+from deploy.lab.cluster.node import shadow
 from deploy.lab.vm_guest.packages import unpacked
 from deploy.lab.vm_lab import processes
 from deploy.lab.vm_lab.daemon import HTTP_PORT, Provd, api_client, provisioning
+from deploy.lab.vm_lab.iso import inventory
+from deploy.lab.vm_lab.iso.inventory import Inventory
 from deploy.lab.vm_lab.iso.judge import Node
 from deploy.lab.vm_lab.iso.login import Login
 from deploy.lab.vm_lab.iso.machine import BlankMachine
 from deploy.lab.vm_lab.iso.options import BootMode, Options
 from deploy.lab.vm_lab.iso.owner import SERVER_TYPE
+from deploy.lab.vm_lab.iso.proxmox_api import ProxmoxApi
 from deploy.lab.vm_lab.iso.state import TrialState
 from deploy.lab.vm_lab.lan import ROUTER, Lan, dnsmasq, open_lan
 from deploy.lab.vm_lab.port_forward import forwarded
 
 ADDRESSES = {"pve1": "10.77.0.11", "pve2": "10.77.0.12"}
+"""The first is static. The second comes by DHCP, and the router reserves it."""
+BOOT_DISK = "largest nvme"
+"""The machines have two NVMe disks, whose kernel names can swap at each boot."""
 PROXMOX_PORT = 8006
 REQUEST_SECONDS = 900.0
 """provd runs the checks of an operation while its request waits."""
@@ -42,13 +49,22 @@ class IsoLab:
     provd: Provd
     machines: tuple[BlankMachine, ...]
     login: Login
+    inventory: Inventory
     loader_dir: Path
     proxmox_urls: dict[str, str]
     """Where this computer reaches the web interface of each node."""
 
-    def node(self, machine: BlankMachine) -> Node:
-        run = partial(self.login.run, machine.address)
-        return Node(name=machine.name, address=machine.address, data_disk=machine.data_disk, run=run)
+    def node(self, machine: BlankMachine, note: Callable[[str], None] = lambda _: None) -> Node:
+        return Node(
+            name=machine.name,
+            address=machine.address,
+            mac=machine.mac,
+            data_disk=machine.data_disk,
+            password=self.login.passwords[machine.address],
+            api=ProxmoxApi(machine.name, self.proxmox_urls[machine.name]),
+            note=note,
+            run=partial(self.login.run, machine.address),
+        )
 
 
 @asynccontextmanager
@@ -59,9 +75,17 @@ async def open_iso_lab(state: TrialState, port: int, token: str, *, has_kvm: boo
     ipxe = await _unpacked("ipxe", directory)
     async with AsyncExitStack() as stack:
         lan = stack.enter_context(open_lan())
-        # The router names itself as the DNS server, and refuses each query at once.
-        router = lan.inside(lan.lan, [*dnsmasq(directory), f"--dhcp-option=option:dns-server,{ROUTER}"])
-        await stack.enter_async_context(processes.started(router, directory / "dnsmasq.log"))
+        first, second = (_machine(name, directory, lan, has_kvm=has_kvm) for name in ADDRESSES)
+        router = [
+            *dnsmasq(directory),
+            # The router names itself as the DNS server, and refuses each query at once.
+            f"--dhcp-option=option:dns-server,{ROUTER}",
+            # Firmware, iPXE and the installer send different client IDs.
+            f"--dhcp-host={second.mac},id:*,{second.address}",
+        ]
+        servers = Inventory(directory / "inventory")
+        for command, log in ((router, "dnsmasq.log"), (servers.command(ROUTER), "inventory.log")):
+            await stack.enter_async_context(processes.started(lan.inside(lan.lan, command), directory / log))
 
         async def forward(namespace: str, port: int, target: tuple[str, int]) -> int:
             gate = forwarded(lan.inside(namespace, []), port, target, directory / "gate.log")
@@ -73,8 +97,11 @@ async def open_iso_lab(state: TrialState, port: int, token: str, *, has_kvm: boo
         lab = IsoLab(
             provd=Provd(directory=directory, launcher=launcher, client=client, token=token),
             loader_dir=ipxe / "usr/lib/ipxe",
-            machines=tuple(_machine(name, directory, lan, has_kvm=has_kvm) for name in ADDRESSES),
-            login=Login(lan, state.progress.root_password),
+            machines=(first, second),
+            login=Login(
+                lan, {address: state.progress.password_of(name) for name, address in ADDRESSES.items()}
+            ),
+            inventory=servers,
             proxmox_urls={
                 name: f"https://127.0.0.1:{await forward(lan.lan, 0, (address, PROXMOX_PORT))}"
                 for name, address in ADDRESSES.items()
@@ -111,21 +138,30 @@ def _machine(name: str, directory: Path, lan: Lan, *, has_kvm: bool) -> BlankMac
     )
 
 
-def write_configuration(directory: Path, options: Options, loader_dir: Path, *, has_kvm: bool) -> None:
-    """Write provd's two files for the LAN."""
-    document = provisioning(directory)
-    document["pxe"]["loader_dir"] = str(loader_dir)
+def write_configuration(state: TrialState, options: Options, lab: IsoLab, *, has_kvm: bool) -> None:
+    """Write provd's two files for the LAN. The trial changes no setting through the API."""
+    directory = state.directory
+    document = provisioning(directory) | {
+        "credentials": {"root_password_hash": shadow.hashed(state.progress.root_password)},
+        "infrastructure": {
+            "base_url": f"http://{ROUTER}:{inventory.PORT}{inventory.BASE}",
+            "server_type_map": {SERVER_TYPE: inventory.TYPE_ID},
+        },
+    }
+    document["pxe"]["loader_dir"] = str(lab.loader_dir)
     kernel_arguments = ["console=tty0", "console=ttyS0,115200"]
     if not has_kvm:
         document["deadlines"] = EMULATION_DEADLINES
         kernel_arguments.append("mitigations=off")
     server_type = {
         "display_name": "Virtual machine",
-        "boot_disk": "system disk",
+        "boot_disk": BOOT_DISK,
         "hostname_prefix": "pve",
         "installer_arguments": kernel_arguments,
     }
     if options.boot_mode is not BootMode.AUTO:
         server_type["boot_mode"] = options.boot_mode.value
+        # In this mode, only a serial number can select a disk. The first node names its own.
+        server_type["boot_disk"] = lab.machines[-1].system_serial
     (directory / "provisioning.yaml").write_text(yaml.safe_dump(document))
     (directory / "server-types.yaml").write_text(yaml.safe_dump({"server_types": {SERVER_TYPE: server_type}}))

@@ -1,6 +1,7 @@
 """Logs in to the nodes as their owner would: with ssh and root's password, and without provd's keys."""
 
 import os
+import shlex
 from pathlib import Path
 from subprocess import CompletedProcess
 
@@ -8,6 +9,7 @@ import trio
 from attrs import frozen
 
 from deploy.lab.vm_lab import processes
+from deploy.lab.vm_lab.iso.errors import Failed
 from deploy.lab.vm_lab.lan import Lan
 
 COMMAND_SECONDS = 300.0
@@ -19,13 +21,21 @@ SSH_FAILED = 255
 @frozen
 class Login:
     lan: Lan
-    password: str
+    passwords: dict[str, str]
+    """Root's present password at each address."""
 
     async def run(self, address: str, command: str) -> CompletedProcess[str]:
         """Run a shell command as root. The exit status is 255 if the node does not answer."""
         with trio.move_on_after(COMMAND_SECONDS):
             return await self._ssh(address, command)
         return CompletedProcess(command, SSH_FAILED, "", f"no reply within {COMMAND_SECONDS:.0f} s")
+
+    async def change_password(self, address: str, password: str) -> None:
+        """Give root another password, and use it from now on. Raises `Failed`."""
+        done = await self.run(address, f"echo {shlex.quote(f'root:{password}')} | chpasswd")
+        if done.returncode != 0:
+            raise Failed(f"Cannot change root's password at {address}: {done.stderr.strip()}")
+        self.passwords[address] = password
 
     async def stay_logged_in(self, address: str) -> None:
         """Keep an idle session on the node whenever it is up, until cancelled.
@@ -49,6 +59,6 @@ class Login:
         environ = {
             "SSH_ASKPASS": str(Path(__file__).with_name("askpass")),
             "SSH_ASKPASS_REQUIRE": "force",
-            "PROVD_TRIAL_PASSWORD": self.password,
+            "PROVD_TRIAL_PASSWORD": self.passwords[address],
         }
         return await processes.run(self.lan.inside(self.lan.lan, ssh), environ=environ)

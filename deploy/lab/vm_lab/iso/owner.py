@@ -8,19 +8,16 @@ from deploy.lab.vm_lab.iso.errors import Failed
 from deploy.lab.vm_lab.iso.judge import CLUSTER_NAME
 from deploy.lab.vm_lab.iso.machine import BlankMachine
 from deploy.lab.vm_lab.iso.options import BootMode
+from deploy.lab.vm_lab.iso.provd_warnings import ProvdWarnings
 from deploy.lab.vm_lab.iso.timeline import Timeline
 from deploy.lab.vm_lab.lan import ROUTER
 from provd.domain.activity import Event
 
 SERVER_TYPE = "vm"
 POLL_SECONDS = 1.0
-QUESTIONS = (
-    Event.DISKS_UNDECIDED,
-    Event.HOST_MACHINE_NEW,
-    Event.HOST_OTHER_MACHINE,
-    Event.HOST_SECOND_MACHINE,
-)
+QUESTIONS = (Event.DISKS_UNDECIDED, Event.HOST_OTHER_MACHINE, Event.HOST_SECOND_MACHINE)
 """After these events provd waits for a decision, which it should not need for the trial's machines."""
+NEEDLESS_QUESTION = "provd asks a question that it should not need"
 
 
 @frozen(kw_only=True)
@@ -29,51 +26,45 @@ class Owner:
 
     provd: Provd
     timeline: Timeline
+    warnings: ProvdWarnings
     boot_mode: BootMode
 
-    async def set_root_password(self, password: str) -> None:
-        await self.provd.call("PUT", "/api/settings/root-password", {"password": password})
-
-    async def install(self, machine: BlankMachine, *, creates_cluster: bool) -> None:
-        """Register the blank machine, switch it on, and install it."""
+    async def create_cluster(self, machine: BlankMachine) -> None:
+        """Install the first node as the dashboard would: with a static address, and a disk that is named."""
         settings = {
             "disks": [machine.system_serial],
             "address": {"cidr": f"{machine.address}/24", "gateway": ROUTER, "dns": ROUTER},
         }
-        host = {"hostname": machine.name, "mac": machine.mac, "server_type": SERVER_TYPE}
+        # Without a subscription provd would switch the repositories, which the nodes cannot reach.
+        cluster = {"subscription": True}
         if self.boot_mode is BootMode.ORIGINAL:
-            host_with_disk = host | {"serial": machine.serial, "options": settings}
-            operation = await self._start_directly(host_with_disk, creates_cluster=creates_cluster)
+            self.timeline.enter("checks")
+            host_id = await self._register(machine, serial=machine.serial, options=settings)
+            creation = cluster | {"name": CLUSTER_NAME, "hosts": [host_id]}
+            [operation] = (await self.provd.call("POST", "/api/cluster/create", creation))["operations"]
             await machine.power_on()
         else:
-            operation = await self._start_after_inspection(
-                machine, host, settings, creates_cluster=creates_cluster
-            )
+            self.timeline.enter("inspection")
+            path = f"/api/hosts/{await self._register(machine)}"
+            inspection = await self.provd.call("POST", f"{path}/inspect")
+            await machine.power_on()
+            await self._follow(inspection, machine)
+            self.timeline.enter("checks")
+            request = {"inspection": inspection["id"], "hostname": machine.name, "new_cluster": CLUSTER_NAME}
+            operation = await self.provd.call("POST", f"{path}/install", settings | cluster | request)
         await self._follow(operation, machine)
 
-    async def _start_directly(self, host: Json, *, creates_cluster: bool) -> Json:
+    async def install(self, machine: BlankMachine) -> None:
+        """Install a further node with the plain requests, and confirm its unknown machine."""
         self.timeline.enter("checks")
-        host_id = (await self.provd.call("POST", "/api/hosts", host))["id"]
-        if not creates_cluster:
-            return await self.provd.call("POST", f"/api/hosts/{host_id}/rebuild", {})
-        request = {"name": CLUSTER_NAME, "hosts": [host_id], "subscription": True}
-        first: Json = (await self.provd.call("POST", "/api/cluster/create", request))["operations"][0]
-        return first
-
-    async def _start_after_inspection(
-        self, machine: BlankMachine, host: Json, settings: Json, *, creates_cluster: bool
-    ) -> Json:
-        self.timeline.enter("inspection")
-        path = f"/api/hosts/{(await self.provd.call('POST', '/api/hosts', host))['id']}"
-        inspection = await self.provd.call("POST", f"{path}/inspect")
+        operation = await self.provd.call("POST", f"/api/hosts/{await self._register(machine)}/rebuild")
         await machine.power_on()
-        await self._follow(inspection, machine)
-        self.timeline.enter("checks")
-        request = settings | {"inspection": inspection["id"], "hostname": machine.name}
-        if creates_cluster:
-            # Without a subscription provd would switch the repositories, which the nodes cannot reach.
-            request |= {"new_cluster": CLUSTER_NAME, "subscription": True}
-        return await self.provd.call("POST", f"{path}/install", request)
+        if not await self._follow(operation, machine, is_unknown=True):
+            raise Failed(f"provd has let {machine.name} join without a confirmation of its machine")
+
+    async def _register(self, machine: BlankMachine, **more: object) -> int:
+        host = {"hostname": machine.name, "mac": machine.mac, "server_type": SERVER_TYPE}
+        return int((await self.provd.call("POST", "/api/hosts", host | more))["id"])
 
     async def rehearse(self, machine: BlankMachine) -> None:
         self.timeline.enter("checks")
@@ -86,8 +77,7 @@ class Owner:
 
     async def rebuild(self, machine: BlankMachine) -> None:
         self.timeline.enter("checks")
-        request = {"restore": "everything"}
-        operation = await self.provd.call("POST", f"{await self._path(machine)}/rebuild", request)
+        operation = await self.provd.call("POST", f"{await self._path(machine)}/rebuild", {})
         self.timeline.enter("preparation")
         await self._follow(operation, machine)
 
@@ -98,9 +88,13 @@ class Owner:
                 return f"/api/hosts/{host['id']}"
         raise Failed(f"provd has no host for {machine.name}")
 
-    async def _follow(self, operation: Json, machine: BlankMachine) -> None:
-        """Show the operation until it is done, without an unfinished step."""
+    async def _follow(self, operation: Json, machine: BlankMachine, *, is_unknown: bool = False) -> bool:
+        """Show the operation until it is done, without an unfinished step.
+
+        Returns whether it has confirmed the machine, which it does once if that `is_unknown`.
+        """
         last_row = 0
+        has_confirmed = False
         while True:
             # The activity is read second, so that it is complete if the operation has ended.
             operation = await self.provd.call("GET", f"/api/operations/{operation['id']}")
@@ -108,26 +102,39 @@ class Owner:
             for row in sorted((await self.provd.call("GET", path))["activity"], key=lambda row: row["id"]):
                 last_row = row["id"]
                 await self._react(row, machine)
+            await self.warnings.read()
             if operation["paused"]:
                 raise Failed(f"provd has paused the {operation['noun']}: {operation['paused']}")
             if not operation["active"]:
                 break
+            wait = operation["waiting_for"]
+            if wait is not None and wait["reason"] == "machine" and is_unknown and not has_confirmed:
+                await self._confirm(machine, wait)
+                has_confirmed = True
+            elif wait is not None and wait["request"] is not None:
+                raise Failed(f"{NEEDLESS_QUESTION}: {wait['message']}")
             await trio.sleep(POLL_SECONDS)
         if operation["outcome"] != "done":
             cause = operation["cause"] or operation["detail"]
             raise Failed("\n".join([cause, *operation["evidence"], *operation["advice"]]))
-        unfinished = await self.provd.call("GET", f"/api/hosts/{operation['host_id']}/leftovers")
-        for step in unfinished["leftovers"]:
+        for step in operation["unfinished_steps"]:
             raise Failed(f"The {operation['noun']} has left a step unfinished: {step['message']}")
+        return has_confirmed
+
+    async def _confirm(self, machine: BlankMachine, wait: Json) -> None:
+        """Send the request that the operation names, if its question shows the machine's serial number."""
+        if machine.serial not in wait["message"]:
+            raise Failed(f"provd asks about another machine than {machine.serial}: {wait['message']}")
+        request = wait["request"]
+        await self.provd.call(request["method"], request["path"], request["body"])
+        self.timeline.say(f"    confirmed the machine with the serial number {machine.serial}")
 
     async def _react(self, row: Json, machine: BlankMachine) -> None:
         # A failure is reported with the state in which it has happened.
         if row["after"] not in (row["before"], "failed"):
             self.timeline.enter(row["after"])
-        self.timeline.note(row["message"])
+        self.timeline.quote(row["message"])
         if row["event"] in QUESTIONS:
-            raise Failed(f"provd asks a question that it should not need: {row['message']}")
-        if row["level"] == "warning":
-            self.timeline.say(f"    warning: {row['message']}")
+            raise Failed(f"{NEEDLESS_QUESTION}: {row['message']}")
         if row["event"] == Event.REHEARSAL_RESET_NEEDED:
             await machine.reset()

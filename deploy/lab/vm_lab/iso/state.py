@@ -37,10 +37,16 @@ class Progress:
     image: Image | None = None
     """None until the ISO is imported."""
     root_password: str = field(factory=lambda: secrets.token_hex(8))
+    """The one in provd's configuration."""
+    node_passwords: dict[str, str] = field(factory=dict)
+    """Root's password on each node, after the last step that has passed."""
     passed: dict[str, BootMode] = field(factory=dict)
     """The keys of the steps that have passed, and how their machine has booted."""
     has_unfinished_step: bool = False
     """Whether provd and the machines have to return to their snapshots."""
+
+    def password_of(self, node: str) -> str:
+        return self.node_passwords.get(node, self.root_password)
 
 
 @define(kw_only=True)

@@ -7,6 +7,25 @@ import trio
 from attrs import define, field
 
 REMINDER_SECONDS = 60.0
+TITLES = {
+    "import": "provd imports the ISO",
+    "download": "provd downloads the ISO",
+    "checks": "provd checks the request",
+    "inspection": "provd inspects the machine",
+    "preparation": "provd saves the old system",
+    "rehearsal": "the node rehearses its rebuild",
+    "pxe_ready": "the machine starts its PXE boot",
+    "pxe_booted": "the installer starts",
+    "installing": "the installer writes the disk",
+    "installed": "the new system boots",
+    "first_boot": "provd sets up the new system",
+    "joining": "the node joins the cluster",
+    "ready": "provd finishes",
+    "judge": "the judge tests the cluster",
+    "reboot": "the node reboots",
+    "boot": "the nodes boot",
+}
+"""What the trial waits for in its own states, and in those of provd's host."""
 
 
 @define(eq=False)
@@ -17,6 +36,8 @@ class Timeline:
     state: str = ""
     _since: float = 0.0
     _news: str = ""
+    _quoted_at: float | None = None
+    """When provd has logged `_news`. None: it is the trial's own."""
 
     def say(self, text: str = "") -> None:
         # Messages can quote a machine, which must not control the terminal.
@@ -34,7 +55,7 @@ class Timeline:
         self.leave()
         self.state = state
         self._since = trio.current_time()
-        self._news = ""
+        self.note("")
 
     def leave(self, result: str = "") -> None:
         """End the current state, and print its duration."""
@@ -43,18 +64,31 @@ class Timeline:
         self.state = ""
 
     def note(self, news: str) -> None:
-        """Set what the next reminder shows."""
+        """Set what the trial is doing, for the next reminder."""
         self._news = news
+        self._quoted_at = None
+
+    def quote(self, message: str) -> None:
+        """Set provd's last message. The next reminder shows its age, because provd may have gone on."""
+        self._news = message
+        self._quoted_at = trio.current_time()
 
     async def remind(self) -> None:
         """Print the current state regularly, until cancelled."""
         while True:
             await trio.sleep(REMINDER_SECONDS)
             if self.state and trio.current_time() - self._since >= REMINDER_SECONDS:
-                self._print_state(f"so far. {self._news[:160]}")
+                self._print_state(f"so far{self._reminder()}")
+
+    def _reminder(self) -> str:
+        news = self._news[:160]
+        if self._quoted_at is not None:
+            return f". provd's last message, {duration(trio.current_time() - self._quoted_at)} ago: {news}"
+        return news and f". {news}"
 
     def _print_state(self, text: str) -> None:
-        self.say(f"  {self.state:<12} {duration(trio.current_time() - self._since):>7}  {text}".rstrip())
+        title = TITLES.get(self.state, self.state)
+        self.say(f"  {title:<32} {duration(trio.current_time() - self._since):>7}  {text}".rstrip())
 
 
 def duration(seconds: float) -> str:

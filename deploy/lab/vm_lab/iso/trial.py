@@ -2,11 +2,11 @@
 
 import secrets
 import shutil
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 
 import trio
-from attrs import frozen
+from attrs import field, frozen
 
 from deploy.lab.vm_lab.iso import judge
 from deploy.lab.vm_lab.iso.errors import Failed
@@ -15,15 +15,20 @@ from deploy.lab.vm_lab.iso.lab import IsoLab, write_configuration
 from deploy.lab.vm_lab.iso.machine import BlankMachine
 from deploy.lab.vm_lab.iso.options import Options
 from deploy.lab.vm_lab.iso.owner import Owner
+from deploy.lab.vm_lab.iso.provd_warnings import ProvdWarnings
 from deploy.lab.vm_lab.iso.state import TrialState
 from deploy.lab.vm_lab.iso.timeline import Timeline, duration
 
 STEP_SECONDS = 10 * 3600.0
 """provd's own deadlines come earlier, and name a cause."""
 BOOT_SECONDS = 30 * 60.0
-QUORUM_SECONDS = 180.0
-"""For nodes that have booted."""
+RETURN_SECONDS = 600.0
+"""For a node whose pveproxy runs, until it has quorum and its HA services."""
+INVENTORY_SECONDS = 60.0
+"""provd registers a node after its operation has ended."""
 WATCH_SECONDS = 2.0
+
+Check = Callable[[], Awaitable[None]]
 
 
 @frozen
@@ -40,10 +45,23 @@ class Trial:
     lab: IsoLab
     timeline: Timeline
     has_kvm: bool
+    warnings: ProvdWarnings = field(init=False)
+
+    @warnings.default
+    def _no_warnings(self) -> ProvdWarnings:
+        return ProvdWarnings(self.lab.provd, self.timeline)
 
     @property
     def _owner(self) -> Owner:
-        return Owner(provd=self.lab.provd, timeline=self.timeline, boot_mode=self.options.boot_mode)
+        return Owner(
+            provd=self.lab.provd,
+            timeline=self.timeline,
+            warnings=self.warnings,
+            boot_mode=self.options.boot_mode,
+        )
+
+    def _node(self, machine: BlankMachine) -> judge.Node:
+        return self.lab.node(machine, self.timeline.note)
 
     @property
     def installed(self) -> list[BlankMachine]:
@@ -115,9 +133,9 @@ class Trial:
             self.timeline.begin("boot the nodes of the former run")
             await self._boot_nodes()
         self.timeline.step = "start provd"
-        write_configuration(self.state.directory, self.options, self.lab.loader_dir, has_kvm=self.has_kvm)
+        write_configuration(self.state, self.options, self.lab, has_kvm=self.has_kvm)
         await self.lab.provd.start_provd()
-        await self._owner.set_root_password(self.state.progress.root_password)
+        await self.warnings.skip_earlier()
         self.timeline.say(f"\nDashboard, with a one-time sign-in link: {await self.lab.provd.sign_in_link()}")
 
     async def _take(self, step: Step) -> None:
@@ -128,7 +146,11 @@ class Trial:
             await step.run()
         if time_limit.cancelled_caught:
             raise Failed(f"Timed out after {duration(STEP_SECONDS)} hours")
+        await self.warnings.check()
         self.state.progress.passed[step.key] = self.options.boot_mode
+        self.state.progress.node_passwords = {
+            machine.name: self.lab.login.passwords[machine.address] for machine in self.lab.machines
+        }
         self.state.progress.has_unfinished_step = False
         self.state.save()
 
@@ -157,57 +179,90 @@ class Trial:
             await machine.power_on()
             await machine.shrink()
         for machine in self.installed:
-            await self._retry(
-                partial(self.lab.node(machine).read, "systemctl is-active pveproxy"), BOOT_SECONDS
-            )
-        await self._retry(partial(self._judge, self.installed), QUORUM_SECONDS)
+            await self._wait_for_boot(machine)
+        await self._retry(partial(self._judge, self.installed), RETURN_SECONDS)
 
-    async def _retry(self, check: Callable[[], Awaitable[object]], seconds: float) -> None:
+    async def _wait_for_boot(self, machine: BlankMachine, former_boot: str = "") -> None:
+        node = self._node(machine)
+
+        async def check() -> None:
+            await judge.check_rebooted(node, former_boot)
+            await node.read("systemctl is-active pveproxy")
+
+        await self._retry(check, BOOT_SECONDS)
+
+    async def _retry(self, check: Check, seconds: float) -> None:
         """Repeat a check until it passes. A check that begins after `seconds` is the last."""
         deadline = trio.current_time() + seconds
         while trio.current_time() < deadline:
             try:
                 await check()
             except Failed as error:
-                self.timeline.note(str(error))
+                self.timeline.note(f"Not yet: {error}")
                 await trio.sleep(10)
             else:
                 return
         await check()
 
     async def _install(self, machine: BlankMachine) -> None:
-        await self._owner.install(machine, creates_cluster=not self.installed)
-        await self._judge([*self.installed, machine])
+        self.lab.inventory.clear()
+        await (self._owner.install if self.installed else self._owner.create_cluster)(machine)
+        await self._judge([*self.installed, machine], self._checks_of_new_system(machine))
         await machine.shrink()
 
     async def _rehearse(self, machine: BlankMachine) -> None:
         before = await self._mark(machine)
         await self._owner.rehearse(machine)
-        await self._judge(self.installed, partial(judge.check_rehearsed, self.lab.node(machine), before))
+        await self._judge(
+            self.installed, {"marker": partial(judge.check_rehearsed, self._node(machine), before)}
+        )
         await machine.shrink()
 
     async def _rebuild(self, machine: BlankMachine) -> None:
+        await self.lab.login.change_password(machine.address, secrets.token_hex(8))
         before = await self._mark(machine)
+        self.lab.inventory.clear()
         await self._owner.rebuild(machine)
-        await self._judge(self.installed, partial(judge.check_rebuilt, self.lab.node(machine), before))
+        node = self._node(machine)
+        self.timeline.enter("judge")
+        await judge.check_old_password(node)
+        marker = {"marker": partial(judge.check_rebuilt, node, before)}
+        await self._judge(self.installed, marker | self._checks_of_new_system(machine))
+        await self._reboot(machine)
         await machine.shrink()
+
+    async def _reboot(self, machine: BlankMachine) -> None:
+        """Press the reset button of a node that the judge has just seen, and wait until it is back."""
+        self.timeline.enter("reboot")
+        former_boot = await judge.boot_of(self._node(machine))
+        await machine.reset()
+        await self._wait_for_boot(machine, former_boot)
+        await self._retry(partial(self._judge, self.installed), RETURN_SECONDS)
 
     async def _mark(self, machine: BlankMachine) -> judge.MarkedSystem:
         """Prepare a node for the installer's boot."""
         await machine.grow()
-        return await judge.mark(self.lab.node(machine), secrets.token_hex(16))
+        return await judge.mark(self._node(machine), secrets.token_hex(16))
 
-    async def _judge(
-        self, machines: Sequence[BlankMachine], check_marker: Callable[[], Awaitable[None]] | None = None
-    ) -> None:
+    def _checks_of_new_system(self, machine: BlankMachine) -> dict[str, Check]:
+        node = self._node(machine)
+        in_inventory = partial(judge.check_inventory, node, self.lab.inventory)
+        return {
+            "a new volume": partial(judge.check_volume, node),
+            "inventory": partial(self._retry, in_inventory, INVENTORY_SECONDS),
+        }
+
+    async def _judge(self, machines: Sequence[BlankMachine], more: Mapping[str, Check] | None = None) -> None:
+        """Check the cluster, and then run `more` checks, which the result lists by their keys."""
+        more = more or {}
         if self.timeline.state != "judge":
             self.timeline.enter("judge")
-        nodes = [self.lab.node(machine) for machine in machines]
+        nodes = [self._node(machine) for machine in machines]
         await judge.check_cluster(nodes)
-        if check_marker is not None:
-            await check_marker()
+        for check in more.values():
+            await check()
         for node in nodes:
-            await node.read("sync")  # The lab ends by cutting the power.
-        marker = "" if check_marker is None else ", marker"
-        names = " and ".join(node.name for node in nodes)
-        self.timeline.leave(f"OK on {names}: services, quorum, storages, root's keys, second disk{marker}")
+            await node.read("sync")  # The lab resets its machines, and ends by cutting the power.
+        between_nodes = ["SSH between the nodes"] if len(nodes) > 1 else []
+        passed = ["services, quorum, storages, root's keys, second disk, API", *between_nodes, *more]
+        self.timeline.leave(f"OK on {' and '.join(node.name for node in nodes)}: {', '.join(passed)}")

@@ -1,11 +1,15 @@
 """The judge of `deploy/try --iso` passes a healthy cluster, and names what is wrong with any other."""
 
+import subprocess
+from contextlib import nullcontext
 from subprocess import CompletedProcess
+from unittest.mock import AsyncMock, call
 
 import pytest
 
 from deploy.lab.vm_lab.iso import data_disk, judge
 from deploy.lab.vm_lab.iso.errors import Failed
+from deploy.lab.vm_lab.iso.inventory import TYPE_ID, Inventory
 
 ADDRESSES = {"pve1": "10.77.0.11", "pve2": "10.77.0.12"}
 QUORUM = """\
@@ -23,16 +27,25 @@ Name             Type     Status     Total (KiB)      Used (KiB) Available (KiB)
 local             dir     active        14000000         2000000        11000000   14.29%
 local-lvm     lvmthin     active        12000000               0        12000000    0.00%
 """
+VOLUMES = "  data\n  root\n  swap\n  "
+UUID = "4c4c4544-0042-3510-8050-b4c04f564433"
+MAC = "02:00:00:00:03:12"
 KEYS = "ssh-rsa AAAApve1 root@pve1\n\nssh-rsa AAAApve2 root@pve2\nssh-ed25519 AAAAcluster provd\n"
 TEMPORARY_KEY = 'restrict,expiry-time="202601060000Z" ssh-ed25519 AAAAtemporary provd\n'
 
 
 class FakeNode:
-    """Answers a command with the first of its `replies` whose key the command contains."""
+    """Answers a command with the first of its `replies` whose key the command contains, or a list's next."""
 
     def __init__(self, name, directory):
         self.replies = {
             "systemctl is-active": "active\n" * len(judge.SERVICES),
+            "systemctl is-enabled": "enabled\n" * len(judge.SERVICES),
+            "SSHInfo": "".join(f"{other}\n" for other in ADDRESSES if other != name),
+            "product_uuid": f"{UUID.upper()}\n",
+            "pvesm alloc": "",
+            "pvesm free": "",
+            "lvs": [VOLUMES + judge.VOLUME, VOLUMES],
             "pvecm status": QUORUM,
             "pvesm status": STORAGES,
             "id_rsa.pub": f"ssh-rsa AAAA{name} root@{name}\n",
@@ -44,10 +57,21 @@ class FakeNode:
         }
         disk = directory / name
         data_disk.write(disk)
-        self.node = judge.Node(name=name, address=ADDRESSES[name], data_disk=disk, run=self.run)
+        self.node = judge.Node(
+            name=name,
+            address=ADDRESSES[name],
+            mac=MAC,
+            data_disk=disk,
+            password=f"of {name}",
+            api=AsyncMock(**{"log_in.return_value": "ticket"}),
+            note=print,
+            run=self.run,
+        )
 
     async def run(self, command):
         reply = next(reply for words, reply in self.replies.items() if words in command)
+        reply = reply.pop(0) if isinstance(reply, list) else reply
+        reply = reply(command) if callable(reply) else reply
         return reply if isinstance(reply, CompletedProcess) else CompletedProcess(command, 0, reply, "")
 
 
@@ -68,6 +92,9 @@ async def objection(cluster):
 
 async def test_a_healthy_cluster_passes(cluster):
     assert await judge.check_cluster([fake.node for fake in cluster]) is None
+    for fake, other in zip(cluster, reversed(ADDRESSES), strict=True):
+        fake.node.api.log_in.assert_awaited_once_with(fake.node.password)
+        assert call(other, "ticket") in fake.node.api.version_of.await_args_list
 
 
 async def test_a_stopped_corosync_is_named_before_the_lost_quorum_of_the_other_node(cluster):
@@ -80,6 +107,11 @@ async def test_a_stopped_corosync_is_named_before_the_lost_quorum_of_the_other_n
 @pytest.mark.parametrize(
     ("command", "reply", "expected"),
     [
+        ("systemctl is-active", "active\n" * 5 + "failed\nactive\n", "pve-ha-crm is not running"),
+        ("systemctl is-active", "active\n" * 6 + "inactive\n", "pve-ha-lrm is not running"),
+        ("systemctl is-enabled", "disabled\n" + "enabled\n" * 6, "corosync is not enabled"),
+        ("SSHInfo", failure("Host key verification failed.", 255), "Host key verification failed"),
+        ("SSHInfo", "pve9\n", "has reached pve9"),
         ("pvecm status", QUORUM.replace("Yes", "No"), "has No for 'Quorate'"),
         ("pvecm status", QUORUM.replace("trial", "other"), "has other for 'Name'"),
         ("pvecm status", QUORUM.replace("Expected votes:   2", "Expected votes:   1"), "'Expected votes'"),
@@ -105,7 +137,16 @@ async def test_names_the_fault_and_its_node(cluster, index, command, reply, expe
 
 @pytest.mark.parametrize("reply", ["", failure("Connection timed out", 255)])
 @pytest.mark.parametrize(
-    "command", ["systemctl is-active", "pvecm status", "pvesm status", "id_rsa.pub", "authorized_keys"]
+    "command",
+    [
+        "systemctl is-active",
+        "systemctl is-enabled",
+        "SSHInfo",
+        "pvecm status",
+        "pvesm status",
+        "id_rsa.pub",
+        "authorized_keys",
+    ],
 )
 async def test_a_reading_that_is_empty_or_fails_never_passes(cluster, command, reply):
     cluster[1].replies[command] = reply
@@ -122,6 +163,61 @@ async def test_any_write_to_the_second_disk_is_found(cluster, offset, written):
         disk.seek(offset)
         disk.write(written)
     assert "second disk of pve2 has another checksum" in await objection(cluster)
+
+
+async def test_the_login_between_nodes_runs_the_command_that_proxmox_builds(cluster, tmp_path):
+    """With Perl, and stand-ins for the two modules."""
+    (tmp_path / "PVE").mkdir()
+    (tmp_path / "PVE/Cluster.pm").write_text("package PVE::Cluster; sub cfs_update { $::is_read = 1 } 1;")
+    (tmp_path / "PVE/SSHInfo.pm").write_text(
+        "package PVE::SSHInfo; sub get_ssh_info { $::is_read or die; return { name => shift } }"
+        """sub ssh_info_to_command { ['sh', '-c', '[ "$1" = hostname ] && echo "$0"', shift->{name}] } 1;"""
+    )
+
+    def run(command):
+        return subprocess.run(
+            f"PERL5LIB={tmp_path} {command}", shell=True, capture_output=True, text=True, check=False
+        )
+
+    for fake in cluster:
+        fake.replies["SSHInfo"] = run
+    assert await judge.check_cluster([fake.node for fake in cluster]) is None
+
+
+@pytest.mark.parametrize(
+    ("changes", "expected"),
+    [
+        ({}, None),
+        ({"pvesm alloc": failure("no such volume group 'pve'")}, "no such volume group"),
+        ({"lvs": VOLUMES}, "has created no volume"),
+        ({"lvs": VOLUMES + judge.VOLUME}, "`pvesm free` has left"),
+        ({"lvs": [VOLUMES + judge.VOLUME, ""]}, "does not list the thin pool"),
+    ],
+)
+async def test_lvm_has_to_confirm_that_a_volume_was_created_and_freed(cluster, changes, expected):
+    cluster[1].replies |= changes
+    with pytest.raises(Failed, match=expected) if expected else nullcontext():
+        await judge.check_volume(cluster[1].node)
+
+
+async def test_the_inventory_has_to_have_the_node_under_its_uuid(cluster, tmp_path):
+    node = cluster[1].node
+    inventory = Inventory(tmp_path / "inventory")
+    entry = {"hostname": "pve2", "ip": node.address, "mac": MAC, "server_type_id": TYPE_ID}
+    inventory.put(UUID, entry)
+    await judge.check_inventory(node, inventory)
+    inventory.put(UUID, entry | {"ip": "10.77.0.100"})
+    with pytest.raises(Failed, match=r"has .*10\.77\.0\.100.* instead of"):
+        await judge.check_inventory(node, inventory)
+    inventory.clear()
+    with pytest.raises(Failed, match="has no entry"):
+        await judge.check_inventory(node, inventory)
+
+
+async def test_a_lost_root_password_is_named(cluster):
+    cluster[1].replies["true"] = failure("Permission denied (publickey,password).", 255)
+    with pytest.raises(Failed, match="pve2 with its old root password has failed: Permission denied"):
+        await judge.check_old_password(cluster[1].node)
 
 
 REBOOTED = {"boot_id": "second boot\n"}

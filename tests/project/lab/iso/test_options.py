@@ -15,6 +15,7 @@ from deploy.lab.vm_lab.iso.errors import EXPECTED, Failed, cause_of
 from deploy.lab.vm_lab.iso.lab import write_configuration
 from deploy.lab.vm_lab.iso.machine import GIB
 from deploy.lab.vm_lab.iso.options import BootMode, Options, Release, Url, parse_options
+from deploy.lab.vm_lab.iso.state import Progress, TrialState
 from provd.config.provisioning import load_config
 from support.timeouts import TIMEOUT
 
@@ -104,7 +105,10 @@ def test_the_workflow_tries_both_releases_each_week_and_blocks_nothing(tmp_path)
 
 @pytest.mark.parametrize("has_kvm", [True, False])
 def test_only_emulation_gets_longer_deadlines(tmp_path, has_kvm):
-    write_configuration(tmp_path, Options(source=Release("9")), tmp_path, has_kvm=has_kvm)
+    state = TrialState(directory=tmp_path, is_kept=False, progress=Progress(iso=""))
+    write_configuration(
+        state, Options(source=Release("9")), SimpleNamespace(loader_dir=tmp_path), has_kvm=has_kvm
+    )
     config = load_config(tmp_path / "provisioning.yaml", {})
     assert (config.deadlines == type(config.deadlines)()) == has_kvm
 

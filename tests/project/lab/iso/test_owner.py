@@ -10,26 +10,44 @@ from deploy.lab.vm_lab.daemon import Provd, Refused
 from deploy.lab.vm_lab.iso.errors import Failed
 from deploy.lab.vm_lab.iso.options import BootMode
 from deploy.lab.vm_lab.iso.owner import Owner
+from deploy.lab.vm_lab.iso.provd_warnings import ProvdWarnings
 from deploy.lab.vm_lab.iso.timeline import Timeline
 
 DONE = {"id": 7, "host_id": 2, "noun": "rebuild", "active": False, "paused": None, "outcome": "done"}
+DONE |= {"waiting_for": None, "unfinished_steps": []}
+CONFIRM = {"method": "POST", "path": "/api/hosts/2/machine", "body": {"key": "abc"}}
 FAILED = DONE | {"outcome": "failed", "cause": "no disk", "evidence": ["its log"], "advice": ["Add one."]}
 
 
 def row(event="host.changed", before=None, after=None, level="info", message="news"):
-    return {"id": 1, "event": event, "before": before, "after": after, "level": level, "message": message}
+    return {
+        "id": 1,
+        "event": event,
+        "before": before,
+        "after": after,
+        "level": level,
+        "message": message,
+        "hostname": None,
+    }
+
+
+def waiting(message):
+    return DONE | {
+        "active": True,
+        "waiting_for": {"reason": "machine", "message": message, "request": CONFIRM},
+    }
 
 
 @pytest.fixture
 def scene(tmp_path):
     """An owner, a machine, and what provd replies, by the end of a request's path."""
     replies = {
-        "hosts": {"hosts": [{"id": 2, "mac": "02:00:00:00:03:12"}]},
+        "machine": {},
+        "hosts": {"id": 2, "hosts": [{"id": 2, "mac": "02:00:00:00:03:12"}]},
         "rebuild": DONE,
         "rehearse": DONE,
         "7": DONE,
         "activity": {"activity": []},
-        "leftovers": {"leftovers": []},
         "rehearsal": {"reached_installer_at": "2026-01-05T00:00:00Z", "problem": None},
     }
 
@@ -39,9 +57,13 @@ def scene(tmp_path):
 
     client = httpx.AsyncClient(base_url="http://127.0.0.1", transport=httpx.MockTransport(respond))
     provd = Provd(directory=tmp_path, launcher=(), client=client, token="")
+    timeline = Timeline()
+    warnings = ProvdWarnings(provd, timeline)
+    machine = AsyncMock(mac="02:00:00:00:03:12", serial="TRIAL-PVE2")
+    machine.name = "pve2"
     return SimpleNamespace(
-        owner=Owner(provd=provd, timeline=Timeline(), boot_mode=BootMode.AUTO),
-        machine=AsyncMock(mac="02:00:00:00:03:12"),
+        owner=Owner(provd=provd, timeline=timeline, warnings=warnings, boot_mode=BootMode.AUTO),
+        machine=machine,
         replies=replies,
     )
 
@@ -63,7 +85,11 @@ async def test_a_failure_has_the_cause_and_the_state_before_it(scene):
             {"7": DONE | {"active": True}, "activity": {"activity": [row("disks.undecided")]}},
             "asks a question",
         ),
-        ({"leftovers": {"leftovers": [{"message": "no storage"}]}}, "left a step unfinished: no storage"),
+        ({"7": waiting("This one: serial TRIAL-PVE2")}, "asks a question"),
+        (
+            {"7": DONE | {"unfinished_steps": [{"message": "no storage"}]}},
+            "left a step unfinished: no storage",
+        ),
         ({"rehearsal": {"reached_installer_at": None, "problem": None}}, "has not reached the installer"),
         ({"rehearsal": {"reached_installer_at": "now", "problem": "no such disk"}}, "no such disk"),
     ],
@@ -80,3 +106,19 @@ async def test_presses_reset_when_provd_asks_for_it(scene):
     await scene.owner.rehearse(scene.machine)
     scene.machine.reset.assert_awaited_once()
     assert "    warning: Reset [2Jit" in scene.owner.timeline.lines
+
+
+@pytest.mark.parametrize(
+    ("operation", "message"),
+    [
+        (DONE, "has let pve2 join without a confirmation"),
+        (waiting("This one: serial OTHER"), "asks about another machine"),
+        (waiting("This one: serial TRIAL-PVE2"), "asks a question that it should not need"),
+    ],
+)
+async def test_the_second_node_needs_one_confirmation_of_its_own_machine(
+    scene, operation, message, autojump_clock
+):
+    scene.replies["7"] = operation
+    with pytest.raises(Failed, match=message):
+        await scene.owner.install(scene.machine)

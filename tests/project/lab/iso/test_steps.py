@@ -1,15 +1,16 @@
 """The order of a trial's steps, its result, and how a kept directory continues, with fake machines."""
 
+import re
 from functools import partial
 from types import SimpleNamespace
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 import trio
 from attrs import evolve
 
 from deploy.lab.vm_lab.iso import data_disk, evidence, judge, trial
-from deploy.lab.vm_lab.iso.__main__ import conclude
+from deploy.lab.vm_lab.iso.__main__ import INTERRUPTED, Result, conclude
 from deploy.lab.vm_lab.iso.errors import Failed
 from deploy.lab.vm_lab.iso.machine import BlankMachine
 from deploy.lab.vm_lab.iso.options import BootMode, Options, Release
@@ -17,11 +18,13 @@ from deploy.lab.vm_lab.iso.state import Image, open_state
 from deploy.lab.vm_lab.iso.timeline import Timeline
 
 CHECKSUM = "ab" * 32
-FIRST = ["install pve1", "judge pve1", "shrink pve1"]
-SECOND = ["snapshot pve1", "install pve2", "judge pve1 pve2", "shrink pve2"]
+FIRST = ["create_cluster pve1", "judge pve1", "check_volume pve1", "check_inventory pve1", "shrink pve1"]
+NEW_SYSTEM = ["check_volume pve2", "check_inventory pve2"]
+SECOND = ["snapshot pve1", "install pve2", "judge pve1 pve2", *NEW_SYSTEM, "shrink pve2"]
 BEFORE_BOOT = ["snapshot pve1", "snapshot pve2", "grow pve2"]
 REHEARSAL = [*BEFORE_BOOT, "rehearse pve2", "judge pve1 pve2", "check_rehearsed pve2", "shrink pve2"]
-REBUILD = [*BEFORE_BOOT, "rebuild pve2", "judge pve1 pve2", "check_rebuilt pve2", "shrink pve2"]
+REBUILT = ["check_old_password pve2", "judge pve1 pve2", "check_rebuilt pve2", *NEW_SYSTEM]
+REBUILD = [*BEFORE_BOOT, "rebuild pve2", *REBUILT, "reset pve2", "judge pve1 pve2", "shrink pve2"]
 
 
 class Bench:
@@ -31,19 +34,33 @@ class Bench:
         self.options = Options(source=Release("9"), state=directory / "kept", once=True)
         self.faults = {}
         self.actions = []
-        owner = AsyncMock(**{name: self.action(name) for name in ("install", "rehearse", "rebuild")})
+        self.activity = []
+        orders = ("create_cluster", "install", "rehearse", "rebuild")
+        owner = AsyncMock(**{name: self.action(name) for name in orders})
         monkeypatch.setattr(trial, "Owner", lambda **_: owner)
         monkeypatch.setattr(trial, "import_iso", self.import_iso)
         monkeypatch.setattr(judge, "check_cluster", lambda nodes: self.action("judge")(*nodes))
         monkeypatch.setattr(judge, "mark", AsyncMock())
-        for check in ("check_rehearsed", "check_rebuilt"):
-            monkeypatch.setattr(judge, check, lambda node, _, check=check: self.action(check)(node))
+        for name in ("rehearsed", "rebuilt", "volume", "inventory", "old_password"):
+            act = self.action(f"check_{name}")
+            monkeypatch.setattr(judge, f"check_{name}", lambda node, *_, act=act: act(node))
         self.collect = AsyncMock()
         monkeypatch.setattr(evidence, "collect", self.collect)
 
     async def import_iso(self, *_):
         await self.action("import")()
         return Image("proxmox-ve_9.2-1", CHECKSUM)
+
+    async def list_activity(self, _, path):
+        _, is_later, rest = path.partition("after=")
+        return {"activity": self.activity[int(rest.partition("&")[0]) :] if is_later else self.activity[-1:]}
+
+    def warning(self, event, message):
+        async def log():
+            row = {"level": "warning", "event": event, "hostname": "pve2", "message": message}
+            self.activity.append(row | {"id": len(self.activity) + 1})
+
+        return log
 
     def action(self, verb):
         async def act(*machines, **_):
@@ -58,13 +75,13 @@ class Bench:
     def machine(self, name):
         directory = self.options.state / name
         directory.mkdir(exist_ok=True)
-        machine = SimpleNamespace(
-            name=name, directory=directory, failure=None, process=True, read=AsyncMock()
-        )
+        machine = SimpleNamespace(name=name, address=name, directory=directory, failure=None, process=True)
+        machine.system_serial = f"{name}-system"
+        machine.read = AsyncMock(side_effect=lambda _: f"boot {self.actions.count(f'reset {name}')}")
         machine.iso_damage = None
         machine.data_disk = self.options.state / f"{name}.img"
         data_disk.write(machine.data_disk)
-        for method in ("power_on", "shrink", "grow", "take_snapshot", "roll_back"):
+        for method in ("power_on", "reset", "shrink", "grow", "take_snapshot", "roll_back"):
             act = self.action(method.removeprefix("take_"))
             setattr(machine, method, lambda act=act: act(machine))
         return machine
@@ -77,11 +94,19 @@ class Bench:
         with open_state(options) as state:
             self.machines = (self.machine("pve1"), self.machine("pve2"))
             provd = AsyncMock(**{"provd.return_value": "the public report", "sign_in_link.return_value": ""})
-            lab = SimpleNamespace(provd=provd, machines=self.machines, node=lambda machine: machine)
+            provd.call = self.list_activity
+            lab = SimpleNamespace(provd=provd, machines=self.machines, node=lambda machine, *_: machine)
             lab.loader_dir = options.state
-            return await conclude(
-                trial.Trial(options=options, state=state, lab=lab, timeline=self.timeline, has_kvm=True)
+            lab.inventory = Mock()
+            self.passwords = {name: state.progress.password_of(name) for name in ("pve1", "pve2")}
+            lab.login = AsyncMock(passwords=self.passwords)
+            lab.login.change_password.side_effect = self.passwords.__setitem__
+            self.result = Result()
+            await conclude(
+                trial.Trial(options=options, state=state, lab=lab, timeline=self.timeline, has_kvm=True),
+                self.result,
             )
+        return self.result.status == 0
 
     @property
     def output(self):
@@ -97,7 +122,7 @@ async def test_installs_one_machine_at_a_time_and_judges_each_step(bench, autoju
     bench.faults["install pve2"] = partial(trio.sleep, 125)
     assert await bench.run(rebuild=True)
     assert bench.actions == ["import", *FIRST, *SECOND, *REHEARSAL, *REBUILD]
-    assert "  install         2:05\n" in bench.output
+    assert re.search(r"  install +2:05\n", bench.output)
     assert "the public report\n\nPASSED with proxmox-ve_9.2-1, after 2:05:\n" in bench.output
     bench.collect.assert_not_awaited()
 
@@ -128,7 +153,7 @@ async def test_a_file_without_a_checksum_may_be_the_cause(bench, tmp_path, sha25
         raise Failed("it has failed")
 
     (tmp_path / "own.iso").touch()
-    bench.faults["install pve1"] = fail
+    bench.faults["create_cluster pve1"] = fail
     assert not await bench.run(source=tmp_path / "own.iso", sha256=sha256)
     assert (f"published one: {CHECKSUM}" in bench.output) is is_named
 
@@ -148,7 +173,7 @@ async def test_a_failed_step_is_named_and_begins_again_from_its_snapshots(bench)
         (bench.machines[1].directory / "system.qcow2").touch()
         raise Failed("no quorum")
 
-    bench.faults = {"install pve1": succeed, "install pve2": fail}
+    bench.faults = {"create_cluster pve1": succeed, "install pve2": fail}
     assert not await bench.run()
     assert 'FAILED at the step "install pve2, and join it", in the state install:\nno quorum' in bench.output
     bench.collect.assert_awaited_once()
@@ -167,13 +192,82 @@ async def test_the_judge_overrules_a_success_of_provd(bench):
     assert "in the state judge:\ncorosync is not running on pve2" in bench.output
 
 
+async def test_the_verdict_repeats_the_warnings(bench):
+    bench.faults["install pve2"] = bench.warning("host.machine_new", "confirm it")
+    assert await bench.run()
+    assert bench.output.endswith("provd's warnings in this run:\n  expected: pve2: confirm it")
+
+
+@pytest.mark.parametrize("event", ["boot.missing_hop", "host.power", "inventory.pending"])
+async def test_an_unexpected_warning_fails_its_step_but_no_later_run(bench, event):
+    bench.faults["shrink pve2"] = bench.warning(event, "look")
+    assert not await bench.run(rebuild=True)
+    assert bench.actions == ["import", *FIRST, *SECOND]
+    assert "provd has logged an unexpected warning: pve2: look\n" in bench.output
+    assert bench.output.endswith("  UNEXPECTED: pve2: look")
+    assert await bench.run()
+    assert "install pve2" in bench.actions
+
+
+async def test_the_password_that_is_set_before_a_rebuild_counts_once_that_has_passed(bench):
+    """A failed rebuild returns to the snapshot, which has the former one."""
+    bench.faults["rebuild pve2"] = AsyncMock(side_effect=Failed("no disk"))
+    assert not await bench.run(rebuild=True)
+    assert bench.passwords["pve2"] != bench.passwords["pve1"]
+    assert await bench.run()
+    assert bench.passwords["pve2"] == bench.passwords["pve1"]
+    assert await bench.run(rebuild=True)
+    after_rebuild = bench.passwords
+    assert await bench.run(rebuild=True)
+    assert bench.passwords == after_rebuild
+    assert bench.passwords["pve2"] != bench.passwords["pve1"]
+
+
+async def test_a_rebuilt_node_that_does_not_return_from_its_reboot_fails(bench, autojump_clock):
+    async def stay_away():
+        bench.machines[1].read.side_effect = Failed("No route to host")
+
+    bench.faults["reset pve2"] = stay_away
+    assert not await bench.run(rebuild=True)
+    assert "so far. Not yet: No route to host" in bench.output
+    assert 'FAILED at the step "rebuild pve2", in the state reset:\nNo route to host' in bench.output
+
+
+async def test_a_signal_names_the_step_and_keeps_the_evidence(bench):
+    async def interrupt():
+        bench.result.steps.cancel()
+        await trio.sleep_forever()
+
+    bench.faults["install pve2"] = interrupt
+    await bench.run()
+    assert bench.result == Result(status=INTERRUPTED, steps=None)
+    assert 'INTERRUPTED at the step "install pve2, and join it", in the state install.' in bench.output
+    bench.collect.assert_awaited_once()
+
+
+async def test_a_reminder_says_what_the_trial_waits_for_and_how_old_the_news_is(autojump_clock):
+    timeline = Timeline()
+    timeline.enter("installed")
+    timeline.quote("installed as pve2")
+    with trio.move_on_after(121):
+        await timeline.remind()
+    timeline.enter("judge")
+    with trio.move_on_after(61):
+        await timeline.remind()
+    assert [" ".join(line.split()) for line in timeline.lines[1:]] == [
+        "the new system boots 2:00 so far. provd's last message, 2:00 ago: installed as pve2",
+        "the new system boots 2:01",
+        "the judge tests the cluster 1:00 so far",
+    ]
+
+
 async def test_a_kernel_panic_ends_the_wait_and_a_changed_disk_is_named_too(bench, autojump_clock):
     async def panic():
         bench.machines[0].failure = "Kernel panic"
         bench.machines[0].data_disk.write_bytes(b"")
         await trio.sleep_forever()
 
-    bench.faults["install pve1"] = panic
+    bench.faults["create_cluster pve1"] = panic
     assert not await bench.run()
     assert "Kernel panic\nThe second disk of pve1 has another checksum" in bench.output
     assert trio.current_time() <= trial.WATCH_SECONDS
@@ -190,7 +284,7 @@ async def test_a_damaged_file_system_of_the_iso_is_the_cause_of_its_panic(bench,
         bench.timeline.enter("pxe_booted")
         raise Failed("Kernel panic")
 
-    bench.faults["install pve1"] = panic
+    bench.faults["create_cluster pve1"] = panic
     assert not await bench.run()
     assert "pxe_booted:\nThe ISO is damaged, so get it again. pve1 has printed: SQUASHFS" in bench.output
     assert "--boot-mode original" not in bench.output

@@ -1,0 +1,98 @@
+"""The requests and the two files of `deploy/try --iso`, with the real daemon and simulated machines."""
+
+from types import SimpleNamespace
+
+import pytest
+import yaml
+
+from deploy.lab.cluster.node import shadow
+from deploy.lab.machine.hardware import Disk, Nic
+from deploy.lab.vm_lab.daemon import Provd
+from deploy.lab.vm_lab.iso import inventory, owner
+from deploy.lab.vm_lab.iso.data_disk import SIZE
+from deploy.lab.vm_lab.iso.lab import write_configuration
+from deploy.lab.vm_lab.iso.machine import SYSTEM_DISK_SIZE
+from deploy.lab.vm_lab.iso.options import BootMode, Options, Release
+from deploy.lab.vm_lab.iso.provd_warnings import ProvdWarnings
+from deploy.lab.vm_lab.iso.state import Progress, TrialState
+from deploy.lab.vm_lab.iso.timeline import Timeline
+from provd.config.provisioning import load_config
+from support.daemon.inventory import new_inventory
+from support.daemon.world import open_world
+
+ROUTER = "127.77.1.1"
+"""The gateway and DNS server in the leases of simulated machines."""
+
+
+def blank_machine(world, number):
+    """Return a simulated machine like the trial's, and what the trial's owner sees of it."""
+    name = f"pve{number}"
+    disks = (
+        Disk(name="nvme0n1", size=SIZE, serial=f"{name}-DATA", model="QEMU NVMe Ctrl"),
+        Disk(name="nvme1n1", size=SYSTEM_DISK_SIZE, serial=f"{name}-SYSTEM", model="QEMU NVMe Ctrl"),
+    )
+    machine = world.machine(
+        10 + number, disks=disks, nics=(Nic(name="enp0s2", mac=f"02:00:00:00:01:{10 + number:02x}"),)
+    )
+
+    async def power_on():
+        world.power_on(machine)
+
+    async def reset():
+        await world.power_off(machine)
+        await power_on()
+
+    seen = SimpleNamespace(name=name, mac=machine.mac, address=machine.ip, power_on=power_on, reset=reset)
+    seen.serial = machine.serial
+    seen.system_serial = disks[1].serial
+    return machine, seen
+
+
+def use_files_of_trial(world, directory, boot_mode, base_url):
+    """Take all from the trial's two files that is not about its network."""
+    directory.mkdir()
+    state = TrialState(directory=directory, is_kept=False, progress=Progress(iso=""))
+    lab = SimpleNamespace(loader_dir=directory, machines=[SimpleNamespace(system_serial="pve2-SYSTEM")])
+    write_configuration(state, Options(source=Release("9"), boot_mode=boot_mode), lab, has_kvm=False)
+    assert load_config(directory / "provisioning.yaml", {}).infrastructure.base_url
+    written = yaml.safe_load((directory / "provisioning.yaml").read_text())
+
+    def change(document):
+        document["credentials"] |= written["credentials"]
+        document["infrastructure"] = written["infrastructure"] | {"base_url": base_url}
+
+    world.configure(change)
+    (world.lab.directory / "server-types.yaml").write_text((directory / "server-types.yaml").read_text())
+
+
+@pytest.mark.parametrize("boot_mode", BootMode)
+async def test_the_requests_make_a_cluster_and_rebuild_its_second_node(tmp_path, boot_mode, monkeypatch):
+    """provd asks only to confirm the second machine, and warns of nothing unexpected."""
+    monkeypatch.setattr(owner, "ROUTER", ROUTER)
+    servers = new_inventory()
+    async with open_world(tmp_path / "lab", nodes=0) as world, servers.up():
+        use_files_of_trial(world, tmp_path / "trial", boot_mode, servers.base_url)
+        await world.start()
+        provd = Provd(directory=tmp_path, launcher=(), client=world.client, token="")
+        timeline = Timeline()
+        warnings = ProvdWarnings(provd, timeline)
+        await warnings.skip_earlier()
+        person = owner.Owner(provd=provd, timeline=timeline, warnings=warnings, boot_mode=boot_mode)
+        await person.create_cluster(blank_machine(world, 1)[1])
+        machine, seen = blank_machine(world, 2)
+        await person.install(seen)
+        await person.rehearse(seen)
+        shadow.write(machine.root, shadow.hashed("set on the old system"))
+        await person.rebuild(seen)
+        await servers.asked(3)
+        await warnings.check()
+
+        assert shadow.accepts(machine.root, "set on the old system")
+        assert [machine.wipes(disk) for disk in ("nvme0n1", "nvme1n1")] == [0, 2]
+        entry = {
+            "hostname": "pve2",
+            "ip": machine.ip,
+            "mac": machine.mac,
+            "server_type_id": inventory.TYPE_ID,
+        }
+        assert [received.server for received in servers.received[1:]] == [entry, entry]
