@@ -3,6 +3,7 @@
 from types import SimpleNamespace
 
 import pytest
+import trio
 import yaml
 
 from deploy.lab.cluster.node import shadow
@@ -22,6 +23,7 @@ from support.daemon.world import open_world
 
 ROUTER = "127.77.1.1"
 """The gateway and DNS server in the leases of simulated machines."""
+SLOW_BOOT_SECONDS = 600
 
 
 def blank_machine(world, number):
@@ -84,6 +86,10 @@ async def test_the_requests_make_a_cluster_and_rebuild_its_second_node(tmp_path,
         await person.rehearse(seen)
         shadow.write(machine.root, shadow.hashed("set on the old system"))
         await person.rebuild(seen)
+        await world.power_off(machine)
+        await trio.sleep(SLOW_BOOT_SECONDS)
+        await world.power_on_node(machine)
+        await trio.sleep(SLOW_BOOT_SECONDS)
         await servers.asked(3)
         await warnings.check()
 
