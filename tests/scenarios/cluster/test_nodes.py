@@ -245,6 +245,7 @@ async def test_a_node_is_decommissioned(tmp_path: Path, trusted: bool) -> None:
         operation = await world.call("DELETE", f"/api/hosts/{host['id']}?cluster=remove", expect=202)
         if not trusted:
             await world.reported(operation, Event.HOST_POWER_OFF_NEEDED)
+            assert (await world.operation(operation))["waiting_for"]["reason"] == "power"
             await world.power_off(machine)
         over = await world.until_over(operation)
         assert over["outcome"] == "done", await world.messages(operation)

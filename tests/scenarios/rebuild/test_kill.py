@@ -59,7 +59,9 @@ async def test_a_restart_asks_for_the_entered_password_again(world: World) -> No
     await world.restart_killed()
     world.release()
     await world.reported(operation, Event.JOIN_NEEDS_LOGIN)
-    path = f"/api/operations/{operation['id']}/cluster-password"
+    request = (await world.operation(operation))["waiting_for"]["request"]
+    assert request["body"] == {"cluster_password": None}
+    path = request["path"]
     refused = await world.call("POST", path, {"cluster_password": "wrong"}, expect=422)
     assert refused["field"] == "cluster_password"
     await world.call(

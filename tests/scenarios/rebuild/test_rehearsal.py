@@ -62,6 +62,7 @@ async def test_a_failed_boot_is_reported_after_the_node_is_back(tmp_path, stage)
             await node.until(Phase.HANGING)
             await world.set_deadline("pxe_booted", 1)
             await world.reported(operation, Event.REHEARSAL_RESET_NEEDED)
+            assert (await world.operation(operation))["waiting_for"] is not None
             await node.press_reset()
         over = await world.until_over(operation)
         assert over["outcome"] == "failed"

@@ -81,6 +81,8 @@ async def test_unknown_disks_need_a_decision(world: World) -> None:
     world.power_on(machine)
     await world.reported(operation, Event.WIPE_UNDECIDED)
     assert (await world.host(host))["attention"] == "disks"
+    [waiting] = (await world.call("GET", "/api/operations?limit=1"))["operations"]
+    assert waiting["waiting_for"]["request"]["path"] == f"/api/operations/{waiting['id']}/disks"
     wrong = await run("host", "erase", "nuc1", "--disk", "/dev/sdz", "--yes")
     assert "no disk /dev/sdz" in wrong.err
     assert machine.wipes() == 0

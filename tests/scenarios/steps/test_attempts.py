@@ -40,6 +40,7 @@ async def test_a_repair_brings_back_the_guests_of_a_failed_rebuild(tmp_path):
         over = await world.until_over(await world.rebuild(host, drain=True, restart_guests=True))
         left = f"Its guests are on other nodes: VM 100 (guest100) on {world.cluster.read().guests[0].node}."
         assert over["evidence"] == [left]
+        assert over["unfinished_steps"] == [{"step": "return_guests", "message": left}]
         assert (await world.host(host))["attention"] == "leftovers"
         assert left in (await run("unfinished", "pve3")).out
         assert "It has: return_guests" in (await run("unfinished", "pve3", "--dismiss", "guests")).err

@@ -150,6 +150,7 @@ async def test_a_node_in_maintenance_takes_no_guests_and_counts_as_off(tmp_path)
             over = await world.until_over(await world.call(method, path, expect=202))
             assert over["outcome"] == "done", await world.messages(over)
             assert over["detail"] == "", await world.messages(over)
+            assert over["unfinished_steps"] == []  # What a maintenance changes is intended.
 
         await world.call("DELETE", f"{own}/maintenance", expect=409)
         await run("POST", f"{own}/maintenance")

@@ -286,6 +286,9 @@ async def test_paused_operations_are_listed_with_their_effect(parts: Parts) -> N
     assert found["attention"] == "paused"
     assert found["expected"] is None
     assert found["armed_until"] is None
+    wait = (await (await get(parts, "/api/operations/1")).get_json())["waiting_for"]
+    assert (wait["reason"], wait["command"]) == ("paused", "provd operation resume 1")
+    assert wait["request"] == {"method": "POST", "path": "/api/operations/1/resume", "body": None}
 
 
 async def test_asks_about_other_hardware_until_an_operator_decides(parts: Parts) -> None:
