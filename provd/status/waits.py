@@ -11,6 +11,7 @@ from attrs import evolve, frozen
 from provd.baremetal.progress.manual_start import open_request
 from provd.baremetal.pxe.stalled_loaders import is_offered_anything
 from provd.domain.baremetal.identity import Identity, Question
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation
@@ -85,7 +86,8 @@ def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
     deadlines = parts.baremetal.deadlines
     is_inspection = operation.kind is Kind.INSPECTION
     allowed = deadlines.seconds_allowed(host, State.PXE_READY if is_inspection else host.state)
-    if _disk_question(parts, host) or (allowed is None and not is_offered_anything(parts.app_state, host)):
+    expects_no_boot = allowed is None and not is_offered_anything(parts.app_state, host)
+    if expects_no_boot or _undecided_disks(parts, host) is not None:
         return ON_TIME
     tracker = parts.baremetal.boot_tracker
     seen = tracker.observed(host, operation)
@@ -155,19 +157,23 @@ def _for_machine(parts: Parts, host: Host) -> Wait | None:
     )
 
 
-def _disk_question(parts: Parts, host: Host) -> str:
-    """Return why the host's installation waits until an operator selects the disks, or an empty text."""
-    is_booted = host.state is State.PXE_BOOTED
-    return parts.store.read_cached(disk_selections.question_of, host.id) if is_booted else ""
+def _undecided_disks(parts: Parts, host: Host) -> DiskSelection | None:
+    """Return the disk selection of the host's installation, if that waits until an operator decides."""
+    if host.state is not State.PXE_BOOTED:
+        return None
+    selection = parts.store.read_cached(disk_selections.of_host, host.id)
+    return selection if selection is not None and selection.question else None
 
 
 def _for_system_disks(parts: Parts, host: Host, operation: Operation) -> Wait | None:
-    if not (question := _disk_question(parts, host)):
+    if (selection := _undecided_disks(parts, host)) is None:
         return None
+    question = capitalized(selection.question, [host.hostname]).rstrip(".")
+    then = ", then reboot the machine by PXE" if selection.needs_restart else ""
     path = f"/api/operations/{operation.id}/system-disks"
     return Wait(
         reason="disks",
-        message=f"{capitalized(question, [host.hostname]).rstrip('.')}. Select the disks to install on.",
+        message=f"{question}. Select the disks to install on{then}.",
         request=Request("POST", path, {"hostname": host.hostname, "disks": None}),
         command=f"provd operation disks {operation.id}",
     )

@@ -43,12 +43,7 @@ def of_failed_installations(db: Db, host_id: HostId) -> list[DiskSelection]:
     return [selection for (operation_id,) in rows.fetchall() if (selection := find(db, operation_id))]
 
 
-def question_of(db: Db, host_id: HostId) -> str:
-    """Return why the host's rebuild waits until an operator selects its disks, or an empty text."""
-    selection = of_host(db, host_id)
-    return selection.question if selection is not None else ""
-
-
 def is_asking(db: Db, host_id: HostId) -> bool:
     """Whether the host's rebuild waits until an operator selects its disks."""
-    return bool(question_of(db, host_id))
+    selection = of_host(db, host_id)
+    return selection is not None and bool(selection.question)
