@@ -13,6 +13,7 @@ from deploy.lab.runtime import true_time
 from support.invariants.consent import ConsentRule
 from support.invariants.data import DataRule
 from support.invariants.disks import DiskRule
+from support.invariants.owner_files import OwnerFilesRule
 from support.invariants.pools import PoolRule
 from support.invariants.quorum import QuorumRule
 from support.invariants.temporary_changes import UndoRule
@@ -29,6 +30,7 @@ class Judge:
         self.data = DataRule()
         self.quorum = QuorumRule()
         self.disks = DiskRule(rows)
+        self._owner_files = OwnerFilesRule(rows)
         self._undo = UndoRule(rows)
         self.consent = ConsentRule(rows, cluster.pve)
         self._pools = PoolRule()
@@ -90,6 +92,7 @@ class Judge:
     def before_erasure(self, machine, disk):
         if not self.is_replaying:
             losses = self.data.bind_mounts.erased_with(machine, disk)
+            losses += self._owner_files.erased_with(machine, disk)
             self._note([*self.disks.objections(machine, disk), *losses], "the installer or the live system")
 
     def verdict(self):

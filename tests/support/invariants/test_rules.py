@@ -8,7 +8,7 @@ from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.root_directory import write_file
 from scenarios.rebuild.failed_boots import hanging, node_of
-from support.daemon.world import open_world
+from support.daemon.world import open_world, patch_daemons
 
 DISK = "local:100/vm-100-disk-0.raw"
 NODES = "$PROVD_ROOT/etc/pve/nodes"
@@ -80,3 +80,25 @@ async def test_a_node_stays_listed_until_its_answer_file(tmp_path, simulation):
         await simulation.execute(world.nodes["pve1"].ssh_server, "pvecm delnode pve3", b"")
         assert "I7" in [violation[:2] for violation in await world.verdict()]
         world.expected_violations = ["I7"]
+
+
+def only_warn_of_losses(patch):
+    patch.setattr("provd.domain.data_loss.needs_override", lambda nature, has_copy: False)
+
+
+@pytest.mark.parametrize("is_overridden", [False, True])
+async def test_only_an_override_gives_up_the_owners_files(tmp_path, simulation, monkeypatch, is_overridden):
+    if not is_overridden:
+        patch_daemons(monkeypatch, only_warn_of_losses)
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
+        world.configure(lambda document: document["proxmox"].update(archive_limit=0))
+        await world.start()
+        machine = world.node_machine(3)
+        host = await world.register_node(machine)
+        await world.power_on_node(machine)
+        write_file(machine.root / "srv/films/first", "a film")
+        world.expected_violations = [] if is_overridden else ["I1"]
+
+        operation = await world.rebuild(host, force="pve3" if is_overridden else None)
+
+        assert (await world.until_over(operation))["outcome"] == "done"

@@ -95,7 +95,7 @@ async def test_a_node_without_corosync_is_read_like_any_other(tmp_path):
         (machine.root / backup).unlink()
         operation = await world.until_over(await world.rebuild(host))
 
-        assert operation["outcome"] == "done"
+        assert (operation["outcome"], operation["unfinished_steps"]) == ("done", [])
         assert "archive.saved" in await world.events(operation)
 
 
