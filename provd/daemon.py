@@ -44,7 +44,7 @@ from provd.store import activity
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.cluster import rejoins
 from provd.store.database import Db, now
-from provd.store.host_os import config_backup
+from provd.store.host_os import config_backup, removed_hosts
 from provd.store.reserve import fill_reserve
 from provd.store.retry import until_available
 from provd.store.run_marker import RunMarker, StateDoubt, runtime_dir
@@ -396,11 +396,13 @@ async def prune(parts: Parts) -> None:
     def forget(confirmed: datetime | None, db: Db) -> None:
         """Delete the old rows.
 
-        Keys expire only if the time is `confirmed`, which is None for a doubted clock.
+        Keys and the backups of removed hosts expire only if the time is `confirmed`, which is None for a
+        doubted clock.
         """
         activity.prune(db, now())
         if confirmed is not None:
             rejoins.forget_expired(db, confirmed)
+            removed_hosts.expire(db, confirmed)
         config_backup.prune(db)
 
     confirmed = await confirmed_time(parts.proxmox.connection.clock_doubt)

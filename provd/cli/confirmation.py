@@ -123,7 +123,7 @@ def losses(dry_runs: Sequence[DryRun]) -> dict[str, list[str]]:
         "Migrated": [", ".join(migrating)] if migrating else [],
         "Interrupted": [", ".join([*restarts, *off])] if restarts or off else [],
         "Changes": lines("changes"),
-        "Kept 30 days": lines("archived"),
+        "Archived": lines("archived"),
         "Lost": lines("lost"),
     }
 

@@ -49,6 +49,8 @@ if TYPE_CHECKING:
     from provd.web.host_os.saved_file_views import FileMatchList as FileMatchList
     from provd.web.host_os.saved_file_views import FileSourceList as FileSourceList
     from provd.web.host_os.saved_file_views import FileSourceView as FileSourceView
+    from provd.web.host_os.saved_file_views import KeptCopyList as KeptCopyList
+    from provd.web.host_os.saved_file_views import KeptCopyView as KeptCopyView
     from provd.web.host_os.saved_file_views import SavedFileChanges as SavedFileChanges
     from provd.web.host_os.saved_file_views import SavedFileListing as SavedFileListing
     from provd.web.hosts.api import HardwareList as HardwareList

@@ -279,6 +279,8 @@ class Event(StrEnum):
     """How much of the old system's files provd has received so far."""
     ARCHIVE_SAVED = "archive.saved"
     """The files of the old system that a rebuild does not restore were archived."""
+    ARCHIVE_DELETED = "archive.deleted"
+    """An administrator has deleted an archive, or a configuration backup of a removed host."""
     ARCHIVE_INCOMPLETE = "archive.incomplete"
     """Files have outgrown the limit, and are lost."""
     KEY_REMOVED = "key.removed"

@@ -5,6 +5,7 @@ from attrs import frozen
 from provd.host_os.config_backup.archives import Archives
 from provd.host_os.config_backup.browse.reading import SavedFiles
 from provd.host_os.config_backup.daily import DailyConfigBackups
+from provd.host_os.config_backup.kept_copies import KeptCopies
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.host_os.profile.apply import HostProfiles
@@ -18,6 +19,7 @@ class HostOsParts:
     system_reader: SystemReader
     config_backups: DailyConfigBackups
     saved_files: SavedFiles
+    kept_copies: KeptCopies
 
     @classmethod
     def build(cls, core: CoreParts, proxmox: ProxmoxParts, engine: Engine) -> "HostOsParts":
@@ -37,4 +39,5 @@ class HostOsParts:
                 is_on=config.proxmox.snapshots,
             ),
             saved_files=SavedFiles(files, archives),
+            kept_copies=KeptCopies(core.app_state, files, archives),
         )

@@ -43,7 +43,8 @@ def database(parts: Parts) -> Check:
 
 def disk(parts: Parts) -> Check:
     """Check the free space for provd's state directory. The result is blocked or OK, never a warning."""
-    [check] = check_disk([parts.config.paths.state_dir], ())
+    paths = parts.config.paths
+    [check] = check_disk([paths.state_dir], (), paths.archives)
     return evolve(check, name="Disk") if check.result is Result.BLOCKED else ok("Disk", check.message)
 
 

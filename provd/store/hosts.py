@@ -230,17 +230,8 @@ def host_keys(db: Db, host_id: HostId) -> tuple[str, ...]:
 
 
 def remove(db: Db, host_id: HostId) -> None:
+    """Delete a host with all its rows. `removed_hosts.remove` keeps its saved files."""
     db.execute("DELETE FROM hosts WHERE id = ?", (host_id,))
-
-
-def was_removed(db: Db, host_id: HostId) -> bool:
-    """Whether a host had this ID and was deleted.
-
-    False for an ID that this database has not given out yet, as when it is new or from a backup.
-    """
-    query = """SELECT 1 FROM sqlite_sequence
-                WHERE name = 'hosts' AND seq >= :id AND :id NOT IN (SELECT id FROM hosts)"""
-    return db.execute(query, {"id": host_id}).fetchone() is not None
 
 
 def note_sightings(db: Db, seen_machines: Iterable[Sighting]) -> list[Sighting]:

@@ -262,7 +262,7 @@ async def check_disk(environment: Environment) -> Iterable[Check]:
     """Check the free disk space for the state directory and the image directory."""
     paths = environment.config.paths
     known = list(environment.images()) if environment.images else []
-    return await local(storage.check_disk, [paths.state_dir, paths.images_dir], known)()
+    return await local(storage.check_disk, [paths.state_dir, paths.images_dir], known, paths.archives)()
 
 
 # --- the network ----------------------------------------------------------------------------------

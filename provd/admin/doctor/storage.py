@@ -12,6 +12,7 @@ from provd.config.provisioning import CredentialsSection, read_credential
 from provd.domain.checks import Check, blocked, ok, warning
 from provd.domain.errors import ConfigError
 from provd.domain.text import wording
+from provd.host_os.config_backup.archives import deletion_advice
 from provd.proxmox.credentials.files import read_key, read_token
 
 MIB = 1 << 20
@@ -33,10 +34,11 @@ class KnownImage:
 Images = Callable[[], Iterable[KnownImage]]
 
 
-def check_disk(directories: Iterable[Path], images: Iterable[KnownImage]) -> Iterator[Check]:
+def check_disk(directories: Iterable[Path], images: Iterable[KnownImage], archives: Path) -> Iterator[Check]:
     """Check the free space of each file system that holds one of the directories.
 
-    It is blocked below `LEAST_FREE`, and a warning if another image would not fit.
+    It is blocked below `LEAST_FREE`, and a warning if another image would not fit. `archives` is the file
+    with the archives.
     """
     needed = max([size or 0 for image in images for size in image.files.values()] + [0]) or USUAL_IMAGE
     seen: dict[int, Path] = {}
@@ -44,16 +46,22 @@ def check_disk(directories: Iterable[Path], images: Iterable[KnownImage]) -> Ite
         # Unlike Path.exists, this is False if the user may not see the directory.
         there = next(path for path in (directory, *directory.parents) if os.path.exists(path))
         seen.setdefault(there.stat().st_dev, there)
-    for there in seen.values():
+    for device, there in seen.items():
         free = shutil.disk_usage(there).free
         sentence = f"{wording.size(free)} free under {there}."
         advice = f"Remove unused images, or give {there} more space."
+        if free < max(needed, LEAST_FREE) and _is_on_device(archives, device):
+            advice = f"{advice} {deletion_advice(archives)}".rstrip()
         if free < LEAST_FREE:
             yield blocked("disk", sentence, advice=advice)
         elif free < needed:
             yield warning("disk", f"{sentence} Another image needs {wording.size(needed)}.", advice=advice)
         else:
             yield ok("disk", sentence)
+
+
+def _is_on_device(file: Path, device: int) -> bool:
+    return os.path.exists(file) and file.stat().st_dev == device
 
 
 def check_images(images: Iterable[KnownImage], installer_url: str) -> Iterator[Check]:

@@ -13,9 +13,11 @@ import click
 from provd.cli import views
 from provd.cli.client import Client, View
 from provd.cli.errors import Failed, Unreachable, WrongUse
+from provd.cli.host_os.kept_copies import amount_and_expiry, delete_copy, owner_id, print_copies
 from provd.cli.output import (
+    complete_host,
     confirm,
-    host_argument,
+    dry_run_option,
     minute,
     output_option,
     print_json,
@@ -32,7 +34,7 @@ VERIFY_SECONDS = 900.0
 
 
 @click.command()
-@host_argument
+@click.argument("host", required=False, shell_complete=complete_host)
 @click.argument("path", required=False)
 @click.option(
     "--from",
@@ -46,27 +48,38 @@ VERIFY_SECONDS = 900.0
     "--diff", is_flag=True, help="Show the file's last change, or with --from the change in SOURCE."
 )
 @click.option("--against", metavar="SOURCE", help="Show what changed in the file since this version.")
+@click.option(
+    "--delete",
+    metavar="SOURCE",
+    help="Delete an archive such as archive-3, or a configuration backup of a removed host.",
+)
+@dry_run_option
 @yes_option
 @output_option
 @click.pass_obj
 def files(
     client: Client,
-    host: str,
+    host: str | None,
     path: str | None,
     source: str | None,
     download: bool,
     to: str | None,
     diff: bool,
     against: str | None,
+    delete: str | None,
+    dry_run: bool,
     yes: bool,
     output: str,
 ) -> None:
-    """List, compare and download the saved files of a host.
+    """List, compare, download and delete the saved files of a host.
 
     Without PATH, it lists the archives and configuration backups. PATH comes from the newest archive that has
     it, else from the newest configuration backup. A name such as fan.sh or '*.conf' is searched in all of
     them; the exit code is 0 only for a whole path. To get a file back: provd host files pve1 /etc/hosts
     --download
+
+    HOST can be a removed host. Without HOST, it lists the archives of all hosts, and the configuration
+    backups of removed hosts.
     """
     download = download or to is not None
     diff = diff or against is not None
@@ -74,7 +87,19 @@ def files(
         raise WrongUse("Choose either a download or a diff")
     if (download or diff) and path is None:
         raise WrongUse("Give the PATH of a file or folder, such as /etc/hosts")
-    api = f"/api/hosts/{client.host(host)['id']}/files"
+    if delete is not None:
+        if path is not None or source is not None:
+            raise WrongUse("--delete deletes a whole archive. Leave out PATH and --from")
+        delete_copy(client, delete, host, output, dry_run=dry_run, yes=yes)
+        return
+    if dry_run:
+        raise WrongUse("--dry-run needs --delete")
+    if host is None:
+        if source is not None:
+            raise WrongUse("--from needs a HOST")
+        print_copies(client, output)
+        return
+    api = f"/api/hosts/{owner_id(client, host)}/files"
     wanted = f"/{escaped(unescaped(path or ''))}"
     source, against = (text and _resolve_source(client, api, text) for text in (source, against))
 
@@ -144,13 +169,11 @@ def _origin(source: views.FileSourceView) -> str:
 
 
 def _source_row(source: views.FileSourceView) -> tuple[object, ...]:
-    """Return the table row of an archive or configuration backup. Only one that expires shows its size."""
+    """Return the table row of an archive or configuration backup."""
     name = _name(source)
     saved = minute(source["taken_at"])
     operation = f"operation {source['operation_id']}" if source["operation_id"] else ""
-    if not source["expires_at"]:
-        return name, saved, operation, "", "", ""
-    return name, saved, operation, source["files"], size(source["size"] or 0), minute(source["expires_at"])
+    return name, saved, operation, *amount_and_expiry(source)
 
 
 def _print_sources(found: views.FileSourceList) -> None:

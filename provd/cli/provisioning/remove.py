@@ -61,11 +61,6 @@ def remove(
     if yes and wipe:
         click.echo(f"This erases {disks}.", err=True)
     confirm(f"Remove {found['hostname']} from {where}{erasure}?", yes)
-    if checked["ends_replacement"]:
-        confirm(
-            f"{found['hostname']} is offline. Discard the configuration backup that its replacement needs?",
-            yes,
-        )
     body = {"cluster_password": password} if password else None
     query = {"cluster": cluster, "wipe": found["hostname"] if wipe else None}
     operation = cast(

@@ -33,7 +33,7 @@ keep_password_option = click.option(
 _LISTS: Sequence[tuple[Literal["comes_back", "changes", "archived", "lost"], str, str]] = (
     ("comes_back", "Comes back", "green"),
     ("changes", "Changes", "yellow"),
-    ("archived", "Is kept in the archive for 30 days, for download", "yellow"),
+    ("archived", "Is kept in the archive, for download", "yellow"),
     ("lost", "Is lost", "red"),
 )
 

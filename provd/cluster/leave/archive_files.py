@@ -34,11 +34,13 @@ async def _archive(context: Context) -> str:
         raise
     except (ProfileFailed, SshFailed, StoreError) as exc:
         cause = f"the files of the old system were not archived, so nothing was erased: {exc}"
-        raise ProfileFailed(cause, advice=ADVICE) from exc
+        advice = tuple(filter(None, (archives.advice_on_room(), *ADVICE)))
+        raise ProfileFailed(cause, advice=advice) from exc
     if archive is None:
         return Idle("it has none that need it")
     result = f"{wording.counted(archive.files, 'file')} with {wording.size(archive.size)}"
-    message = f"archived {result} of the old system, until {archive.expires_at:%Y-%m-%d}"
+    until = f"{archive.expires_at:%Y-%m-%d}" if archive.expires_at else "you delete the archive"
+    message = f"archived {result} of the old system, until {until}"
     await context.report(Event.ARCHIVE_SAVED, message)
     return result
 

@@ -6,12 +6,13 @@ from attrs import field, frozen
 
 from provd.domain.activity import Event
 from provd.domain.background_jobs import BackgroundJob
-from provd.domain.hosts import Host, HostId, OperationId
+from provd.domain.hosts import Host, HostId, Mac, OperationId
 from provd.domain.operations import Operation
 from provd.domain.provisioning.restore import Restore
 from provd.domain.recovery.last_node import Revival
 
-ARCHIVE_RETENTION = timedelta(days=30)
+RETENTION = timedelta(days=30)
+"""How long provd keeps an archive of only logs and state, and the saved files of a removed host."""
 OUTDATED_AFTER = timedelta(days=3)
 """A replacement warns of a configuration backup that provd has not confirmed for this long."""
 
@@ -118,6 +119,28 @@ class ConfigBackup:
 
 
 @frozen(kw_only=True)
+class RemovedHost:
+    """A host that was removed from provd, as the owner of its saved files."""
+
+    id: HostId
+    hostname: str
+    mac: Mac
+    registered_at: datetime
+    expires_at: datetime
+    """When its configuration backups are deleted."""
+
+    def is_back_as(self, host: Host) -> bool:
+        """Whether `host` is this one, registered again.
+
+        Both the name and the MAC address must match, so that no other machine gets its secrets restored.
+        """
+        return (self.hostname.lower(), self.mac) == (host.hostname.lower(), host.mac)
+
+
+FileOwner = Host | RemovedHost
+
+
+@frozen(kw_only=True)
 class Archive:
     """The files of an old system that its rebuild does not restore."""
 
@@ -133,12 +156,10 @@ class Archive:
     files: int
     size: int
     """The size of all files, in bytes."""
+    expires_at: datetime | None
+    """None: it may have the owner's data, so it stays until the owner deletes it."""
 
-    @property
-    def expires_at(self) -> datetime:
-        return self.taken_at + ARCHIVE_RETENTION
-
-    def is_of(self, host: Host) -> bool:
+    def is_of(self, host: FileOwner) -> bool:
         """Whether the archive belongs to this host, by its ID and time of registration."""
         return (self.host_id, self.registered_at) == (host.id, host.registered_at)
 

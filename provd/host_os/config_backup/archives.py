@@ -1,4 +1,4 @@
-"""Archives the files that a rebuild does not restore, and keeps them for some time."""
+"""Archives the files that a rebuild does not restore. Only archives of logs and state expire."""
 
 import re
 from collections.abc import Awaitable, Callable, Iterable, Iterator
@@ -10,10 +10,10 @@ from pathlib import Path
 from shutil import disk_usage
 
 import trio
-from attrs import define, field, frozen
+from attrs import define, evolve, field, frozen
 
 from provd.domain.activity import Event, Level
-from provd.domain.cluster.config_backup import Archive
+from provd.domain.cluster.config_backup import Archive, FileOwner
 from provd.domain.errors import ContentDamaged, ProfileFailed, StoreError
 from provd.domain.hosts import Host
 from provd.domain.operations import Operation
@@ -28,8 +28,8 @@ from provd.host_os.restore.coverage import Selection
 from provd.host_os.scripts import cause
 from provd.proxmox.ssh.shell import shell
 from provd.store import hosts
-from provd.store.database import Db, Store, now
-from provd.store.host_os import archives, content
+from provd.store.database import Store, now
+from provd.store.host_os import archives, content, removed_hosts
 from provd.store.host_os.content import ChunkReader, Writer
 from provd.system.keys import Seal
 from provd.system.ssh.ssh_client import Completed, OutputStream, Session
@@ -65,12 +65,29 @@ class Archives:
         """Return how many bytes a new archive may have, given the limit and provd's free disk space."""
         return max(0, min(self.limit, int(self._free_bytes() * USABLE)))
 
-    def of(self, host: Host) -> list[Archive]:
-        """Return the archives of a host, newest first. Raises `StoreError`."""
-        if not self.path.exists():
+    def advice_on_room(self) -> str:
+        """Return how to delete an archive, if there is one and that would give a new one more room."""
+        return deletion_advice(self.path) if self.room() < self.limit else ""
+
+    def with_owners(self, main: Store) -> list[tuple[Archive, FileOwner | None]]:
+        """Return all archives, newest first, each with its host. Raises `StoreError`.
+
+        The host is None if the database does not know it, as after the restore of an older one. No archive
+        of a removed host expires before its configuration backups.
+        """
+        if not (stored := self._stored()):
             return []
-        with archives.open_archives(self.path) as store:
-            return [archive for archive in store.read(archives.everything) if archive.is_of(host)]
+        registered = main.read(hosts.everyone)
+        removed = main.read(removed_hosts.everyone)
+
+        def with_owner(archive: Archive) -> tuple[Archive, FileOwner | None]:
+            former = next(filter(archive.is_of, removed), None)
+            if former is None:
+                return archive, next(filter(archive.is_of, registered), None)
+            expires_at = archive.expires_at and max(archive.expires_at, former.expires_at)
+            return evolve(archive, expires_at=expires_at), next(filter(former.is_back_as, registered), former)
+
+        return [with_owner(archive) for archive in stored]
 
     def entries(self, archive: Archive, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
         """Yield the path and entry of everything in an archive. See `trees.read` for `seen`.
@@ -81,7 +98,8 @@ class Archives:
 
     def taken_by(self, host: Host, operation: Operation) -> Archive | None:
         """Return the archive that an operation has made of a host, or None. Raises `StoreError`."""
-        return next((archive for archive in self.of(host) if archive.is_from(operation)), None)
+        of_host = (archive for archive in self._stored() if archive.is_of(host))
+        return next((archive for archive in of_host if archive.is_from(operation)), None)
 
     async def take(
         self,
@@ -119,30 +137,44 @@ class Archives:
                     message = f"the archive's {wording.size(room)} are full. Lost logs and state: {names}"
                     await report(Event.ARCHIVE_INCOMPLETE, message, Level.WARNING)
                 await store.write(
-                    lambda db: archives.add(db, host, operation, tree, chosen.files, chosen.size, at)
+                    lambda db: archives.add(
+                        db, host, operation, tree, chosen.files, chosen.size, at, expires=not wanted.promised
+                    )
                 )
         if (archive := self.taken_by(host, operation)) is None:
             raise StoreError(f"{self.path} was deleted meanwhile")
         return archive
 
     async def clean(self, main: Store, at: datetime | None) -> None:
-        """Delete the archives that have expired by `at`, are unfinished, or whose host was removed.
+        """Delete the archives that have expired by `at`, or are unfinished.
 
         If `at` is None, the time is in doubt, so none expires. Raises `StoreError`.
         """
+        expired = [
+            archive
+            for archive, _ in self.with_owners(main)
+            if at is not None and archive.expires_at is not None and archive.expires_at <= at
+        ]
+        await self.delete(*expired)
 
-        def is_over(archive: Archive, db: Db) -> bool:
-            """Whether an archive has expired, or its host was removed."""
-            return (at is not None and archive.expires_at <= at) or hosts.was_removed(db, archive.host_id)
-
+    async def delete(self, *unwanted: Archive) -> None:
+        """Delete these archives, and free the space that no archive uses. Raises `StoreError`."""
         if not self.path.exists():
             return
         async with self._writing:
             with archives.open_archives(self.path) as store:
                 for archive in store.read(archives.everything):
-                    if main.read(partial(is_over, archive)):
+                    # The tree is random, while the ID repeats if the file is deleted meanwhile.
+                    if any(archive.tree == other.tree for other in unwanted):
                         await store.write(partial(archives.remove, archive_id=archive.id))
                 await content.sweep(store, self.seal, archives.trees)
+
+    def _stored(self) -> list[Archive]:
+        """Return all archives, newest first. Raises `StoreError`."""
+        if not self.path.exists():
+            return []
+        with archives.open_archives(self.path) as store:
+            return store.read(archives.everything)
 
     def _free_bytes(self) -> int:
         """Return the free bytes on the disk of the archives, minus `RESERVE`, or 0 if they cannot be read."""
@@ -173,6 +205,13 @@ class Archives:
             size = size + entry.size
         if (files, size) != (chosen.files, chosen.size):
             raise ContentDamaged("not all files were stored")
+
+
+def deletion_advice(path: Path) -> str:
+    """Return the sentence that says how to delete an archive, or an empty text if the file has none."""
+    if not archives.has_any(path):
+        return ""
+    return "`provd host files` lists the archives, and `provd host files --delete SOURCE` deletes one."
 
 
 async def _later_clock(session: Session) -> datetime:

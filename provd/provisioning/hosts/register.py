@@ -23,6 +23,7 @@ from provd.store.baremetal import identities
 from provd.store.cluster import node_machines
 from provd.store.database import Db
 from provd.store.host_changes import AppState, Change
+from provd.store.host_os import removed_hosts
 
 
 @frozen(kw_only=True)
@@ -78,6 +79,7 @@ class HostRegistry:
         if options.address is None and server_type.addresses is not None:
             options = evolve(options, address=allocator.address(server_type.addresses))
         host = hosts.register(change.db, name, wanted.mac, wanted.server_type, options, change.at)
+        removed_hosts.give_back(change.db, host)
         list_adopted(change.db)
         self._power_passwords.save(change.db, host, wanted.options)
         make_plan(self._config, server_type, host)
@@ -285,7 +287,7 @@ class HostRegistry:
                     host_id=host_id,
                 )
             )
-            hosts.remove(change.db, host_id)
+            removed_hosts.remove(change.db, host, change.at)
 
         await self._app_state.change(write)
 

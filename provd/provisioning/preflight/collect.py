@@ -56,7 +56,6 @@ from provd.store import hosts, images, operations, unfinished_steps
 from provd.store.baremetal import boot_consents, hardware, identities, installed_systems
 from provd.store.cluster import nodes as stored_nodes
 from provd.store.database import Db, Store, now
-from provd.store.host_os import config_backup
 from provd.store.images import Image
 
 ASK_SECONDS = 19.0
@@ -348,15 +347,10 @@ class Preflight:
     async def _find_unknown_system(self, facts: RebuildFacts, lookup: Lookup) -> str:
         """Return the address at which the host runs a Proxmox system that provd does not know.
 
-        Empty if there is none. A host with a known IP address, a node or a configuration backup is not
-        probed.
+        Empty if there is none. A host with a known IP address or a node is not probed. A configuration backup
+        says nothing: the machine may have got another system while its host was removed.
         """
-        is_known = (
-            facts.host.ip is not None
-            or facts.cluster_node is not None
-            or lookup.found is not None
-            or self._store.read(lambda db: config_backup.latest(db, facts.host.id)) is not None
-        )
+        is_known = facts.host.ip is not None or facts.cluster_node is not None or lookup.found is not None
         if self._unknown_systems is None or is_known:
             return ""
         known = {str(address) for other in facts.addressing.others for address in other.addresses}

@@ -88,6 +88,8 @@ class Restoration:
     links: Mapping[int, str] = MappingProxyType({})
     """The corosync links of the old system."""
     script_problem: str = ""
+    room_advice: str = ""
+    """How to give the archive more room by deleting another one, if that helps."""
     is_last_node: bool = False
     """Whether an unfinished operation brings the host back with the saved configuration of its cluster."""
     released_disks: tuple[str, ...] = ()

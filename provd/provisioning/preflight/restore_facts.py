@@ -133,6 +133,7 @@ class RestorationReader:
         earlier = self.old_system.store.read(lambda db: _repeated_attempt(db, facts.host, pinned))
         restore = restore or (earlier.facts.restore if earlier is not None else Restore.EVERYTHING)
         found = Restoration(restore=restore, script_problem=await self._script_problem(facts))
+        found = evolve(found, room_advice=self.old_system.archives.advice_on_room())
         saved = None
         found = evolve(
             found, released_disks=self.old_system.store.read(lambda db: _released_disks(db, pinned))

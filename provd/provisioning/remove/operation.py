@@ -13,9 +13,9 @@ from provd.provisioning.remove.steps import LEAVE_INVENTORY
 from provd.provisioning.wipe.disks import DiskWipe, check_idle_and_unprotected
 from provd.provisioning.wipe.operation import WIPE
 from provd.provisioning.wipe.options import WipeOptions
-from provd.store import hosts
 from provd.store.cluster import departures, safeguards
 from provd.store.host_changes import Change
+from provd.store.host_os import removed_hosts
 
 
 def _start_removal(
@@ -50,7 +50,7 @@ def _forget(services: Services, change: Change, host: Host, operation: Operation
             )
     message = f"{host.hostname} ({host.mac}) was removed"
     change.note(NewActivity(event=Event.HOST_REMOVED, message=message, host_id=host.id))
-    hosts.remove(change.db, host.id)
+    removed_hosts.remove(change.db, host, change.at)
 
 
 DECOMMISSION = Definition(

@@ -41,7 +41,7 @@ from provd.store.cluster import departures, nodes, safeguards
 from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.host_options import options_from_json, options_to_json
-from provd.store.host_os import config_backup
+from provd.store.host_os import config_backup, removed_hosts
 from provd.store.recovery import replace
 
 ONLINE_SECONDS = 60.0
@@ -240,7 +240,7 @@ def _change_machine(context: Context, change: Change, machine: NewMachine) -> No
     if candidate is not None and (spare := candidate.spare) is not None:
         if busy := operations.busy(db, spare):
             raise Conflict(busy)
-        hosts.remove(db, spare.id)
+        removed_hosts.remove(db, spare, change.at)
         change.note(context.activity(Event.HOST_CONFIGURED, f"removed the spare host {spare.hostname}"))
     hosts.set_machine(db, host.id, machine.mac)
     identities.put(db, host.id, machine.identity)

@@ -9,7 +9,7 @@ from contextlib import closing, contextmanager
 from datetime import datetime
 from pathlib import Path
 
-from provd.domain.cluster.config_backup import Archive
+from provd.domain.cluster.config_backup import RETENTION, Archive
 from provd.domain.errors import StoreDamaged, StoreError, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.domain.operations import Operation
@@ -37,6 +37,11 @@ CREATE TABLE archives (
     size              INTEGER NOT NULL
 ) STRICT;
 """
+MIGRATIONS = (
+    SCHEMA,
+    # NULL: it does not expire. That includes the archives from before, which may have the owner's data.
+    "ALTER TABLE archives ADD COLUMN expires_at TEXT;",
+)
 
 
 @contextmanager
@@ -65,7 +70,7 @@ def _open(path: Path) -> Store:
         with closing(sqlite3.connect(path, isolation_level=None)) as db:
             if not path.stat().st_size:
                 db.execute("PRAGMA auto_vacuum = FULL")
-            migrate(db, [SCHEMA])
+            migrate(db, MIGRATIONS)
         return Store(path, overwrites_deleted=False)
     except OSError as exc:
         raise StoreError(f"cannot open {path}: {exc.strerror}") from exc
@@ -73,12 +78,31 @@ def _open(path: Path) -> Store:
         raise explain(path, exc, "cannot be opened") or exc from exc
 
 
-def add(db: Db, host: Host, operation: Operation, tree: int, files: int, size: int, at: datetime) -> None:
+def has_any(path: Path) -> bool:
+    """Whether the file has an archive. It writes nothing, so it also works on a full disk."""
+    try:
+        with closing(sqlite3.connect(f"{path.absolute().as_uri()}?mode=ro&immutable=1", uri=True)) as db:
+            return db.execute("SELECT 1 FROM archives").fetchone() is not None
+    except sqlite3.Error:
+        return False
+
+
+def add(
+    db: Db,
+    host: Host,
+    operation: Operation,
+    tree: int,
+    files: int,
+    size: int,
+    at: datetime,
+    *,
+    expires: bool = False,
+) -> None:
     """Record the archive that an operation has taken of a host. `tree` is the ID of its content."""
     owner = (host.id, timestamp(host.registered_at), operation.id, timestamp(operation.started_at))
     db.execute(
-        "INSERT INTO archives VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?)",
-        (*owner, timestamp(at), tree, files, size),
+        "INSERT INTO archives VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+        (*owner, timestamp(at), tree, files, size, timestamp(at + RETENTION) if expires else None),
     )
 
 

@@ -1,4 +1,4 @@
-"""The configuration backups of each host. They are deleted with it."""
+"""The configuration backups of each host. Those of a removed host are detached, so nothing restores them."""
 
 import json
 import sqlite3
@@ -59,7 +59,7 @@ def prune(db: Db) -> None:
 
     Their content stays until the next `content.sweep`.
     """
-    for row in db.execute("SELECT DISTINCT host_id FROM snapshots").fetchall():
+    for row in db.execute("SELECT DISTINCT host_id FROM snapshots WHERE host_id NOTNULL").fetchall():
         unpinned = _select(db, "host_id = ? AND NOT pinned", row["host_id"])
         old = {backup.id for backup in unpinned} - {backup.id for backup in _to_keep(unpinned)}
         db.executemany("DELETE FROM snapshots WHERE id = ?", [(backup_id,) for backup_id in old])
@@ -80,6 +80,33 @@ def _to_keep(newest_first: Sequence[ConfigBackup]) -> Iterator[ConfigBackup]:
         for backup in regular:
             newest.setdefault(backup.taken_at.strftime(period), backup)
         yield from list(newest.values())[:count]
+
+
+def detach(db: Db, host_id: HostId) -> None:
+    """Give the host's backups that have files to the removed host with its ID."""
+    db.execute(
+        f"""UPDATE snapshots SET removed_host_id = host_id, host_id = NULL, pinned = 0
+             WHERE host_id = ? AND {_HAS_FILES}""",
+        (host_id,),
+    )
+
+
+def attach(db: Db, removed_host_id: HostId, host_id: HostId) -> None:
+    """Give the backups of a removed host to a registered one."""
+    db.execute(
+        "UPDATE snapshots SET host_id = ?, removed_host_id = NULL WHERE removed_host_id = ?",
+        (host_id, removed_host_id),
+    )
+
+
+def of_removed_host(db: Db, host_id: HostId) -> list[ConfigBackup]:
+    """Return the backups of a removed host, newest first."""
+    return _select(db, "removed_host_id = ?", host_id)
+
+
+def remove_detached(db: Db, config_backup_id: int) -> None:
+    """Delete a backup of a removed host. Its content stays until the next `content.sweep`."""
+    db.execute("DELETE FROM snapshots WHERE id = ? AND host_id IS NULL", (config_backup_id,))
 
 
 def set_facts(db: Db, config_backup_id: int, facts: NodeFacts) -> None:

@@ -72,7 +72,7 @@ def config_backups_view(parts: Parts, host: Host) -> SavedSnapshotList:
         "archives": [
             source
             for source in sources_view(parts.host_os.saved_files, host)["sources"]
-            if source["expires_at"]
+            if source["kind"] == "archive"
         ],
         "checked_at": rfc3339(attempt.succeeded_at) if attempt and attempt.succeeded_at else None,
         "error": (attempt.error or None) if attempt else None,

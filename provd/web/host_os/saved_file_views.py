@@ -5,9 +5,9 @@ from datetime import UTC, datetime
 from typing import Literal, TypedDict
 from urllib.parse import urlencode
 
-from provd.domain.cluster.config_backup import Archive
+from provd.domain.cluster.config_backup import Archive, FileOwner, RemovedHost
 from provd.domain.errors import StoreError
-from provd.domain.hosts import Host, OperationId
+from provd.domain.hosts import HostId, OperationId
 from provd.domain.text.file_names import escaped, unescaped
 from provd.host_os.config_backup.browse.browsing import (
     ListedFile,
@@ -20,6 +20,7 @@ from provd.host_os.config_backup.browse.browsing import (
 )
 from provd.host_os.config_backup.browse.changes import changes, owner_of
 from provd.host_os.config_backup.browse.reading import Saved, SavedFiles
+from provd.host_os.config_backup.kept_copies import KeptCopies
 from provd.web.json_views import Time, rfc3339
 
 
@@ -31,7 +32,8 @@ class FileSourceView(TypedDict):
     operation_id: OperationId | None
     """The operation that saved it. null: it is a regular configuration backup."""
     expires_at: Time | None
-    """Of an archive."""
+    """Of an archive with only logs and state, and of a removed host's configuration backup. Other archives
+    stay until they are deleted."""
     files: int | None
     """Of an archive."""
     size: int | None
@@ -43,6 +45,27 @@ class FileSourceView(TypedDict):
 class FileSourceList(TypedDict):
     sources: Sequence[FileSourceView]
     """The archives, then the configuration backups, each newest first."""
+    error: str | None
+    """Why the archives cannot be listed."""
+
+
+class FileOwnerView(TypedDict):
+    id: HostId
+    """It also works in `/api/hosts/{host_id}/files` if the host was removed."""
+    hostname: str
+    mac: str
+    removed: bool
+
+
+class KeptCopyView(TypedDict):
+    source: FileSourceView
+    host: FileOwnerView | None
+    """null: provd's database is older than the host, so the archive can only be deleted."""
+
+
+class KeptCopyList(TypedDict):
+    copies: Sequence[KeptCopyView]
+    """The archives, then the configuration backups of removed hosts."""
     error: str | None
     """Why the archives cannot be listed."""
 
@@ -108,22 +131,23 @@ class SavedFileChanges(TypedDict):
     """A unified diff for reading: control characters are escaped. Empty for binary and very large files."""
 
 
-def source_view(saved: Saved) -> FileSourceView:
+def source_view(saved: Saved, host: FileOwner | None) -> FileSourceView:
     """Return the API view of an archive or a configuration backup."""
     archive = saved if isinstance(saved, Archive) else None
+    expiring = archive or (host if isinstance(host, RemovedHost) else None)
     return {
         "name": name_of(saved),
         "kind": kind_of(saved),
         "taken_at": rfc3339(saved.taken_at),
         "operation_id": saved.operation_id,
-        "expires_at": rfc3339(archive.expires_at) if archive else None,
+        "expires_at": rfc3339(expiring.expires_at) if expiring and expiring.expires_at else None,
         "files": archive.files if archive else None,
         "size": archive.size if archive else None,
         "damaged": not isinstance(saved, Archive) and saved.damaged,
     }
 
 
-def sources_view(files: SavedFiles, host: Host) -> FileSourceList:
+def sources_view(files: SavedFiles, host: FileOwner) -> FileSourceList:
     """Return a host's archives and configuration backups.
 
     If the archives cannot be listed, `error` says why.
@@ -135,7 +159,34 @@ def sources_view(files: SavedFiles, host: Host) -> FileSourceList:
         error = str(exc)
         archives = []
     everything: list[Saved] = [*archives, *files.config_backups(host)]
-    return {"sources": [source_view(saved) for saved in everything], "error": error}
+    return {"sources": [source_view(saved, host) for saved in everything], "error": error}
+
+
+def kept_copies_view(copies: KeptCopies) -> KeptCopyList:
+    """Return the archives of all hosts, and the configuration backups of removed hosts."""
+    try:
+        archives = copies.archives()
+        error = None
+    except StoreError as exc:
+        error = str(exc)
+        archives = []
+    everything: list[tuple[Saved, FileOwner | None]] = [*archives, *copies.config_backups()]
+    views: list[KeptCopyView] = [
+        {"source": source_view(saved, host), "host": _owner_view(host) if host else None}
+        for saved, host in everything
+    ]
+    return {"copies": views, "error": error}
+
+
+def removed_owners_view(copies: KeptCopies) -> list[FileOwnerView]:
+    """Return the removed hosts that still have saved files."""
+    owners = (copy["host"] for copy in kept_copies_view(copies)["copies"])
+    return list({owner["id"]: owner for owner in owners if owner and owner["removed"]}.values())
+
+
+def _owner_view(host: FileOwner) -> FileOwnerView:
+    is_removed = isinstance(host, RemovedHost)
+    return {"id": host.id, "hostname": host.hostname, "mac": str(host.mac), "removed": is_removed}
 
 
 def file_view(item: ListedFile) -> SavedFileView:
@@ -158,7 +209,7 @@ def file_view(item: ListedFile) -> SavedFileView:
 
 async def listing_view(
     files: SavedFiles,
-    host: Host,
+    host: FileOwner,
     path: str,
     source: str | None,
     after: str,
@@ -181,16 +232,18 @@ async def listing_view(
         following = f"/api/hosts/{host.id}/files?{urlencode(query)}&limit={limit}"
     others = [] if after else await other_copies(files, host, listing)
     return {
-        "source": source_view(listing.saved),
+        "source": source_view(listing.saved, host),
         "entry": entry,
         "entries": entries,
-        "others": [{"source": source_view(other.saved), "entry": file_view(other.item)} for other in others],
+        "others": [
+            {"source": source_view(other.saved, host), "entry": file_view(other.item)} for other in others
+        ],
         "next": following,
     }
 
 
 async def matches_view(
-    files: SavedFiles, host: Host, name: str, source: str | None, limit: int
+    files: SavedFiles, host: FileOwner, name: str, source: str | None, limit: int
 ) -> FileMatchList:
     """Search a host's archives and configuration backups for files with this name or pattern.
 
@@ -207,19 +260,19 @@ async def matches_view(
     return {"matches": matches, "has_more": found.has_more, "unread": [*unread, *found.unread]}
 
 
-def _match_view(host: Host, path: str, saved: Saved) -> FileMatchView:
+def _match_view(host: FileOwner, path: str, saved: Saved) -> FileMatchView:
     query = urlencode({"source": name_of(saved), "path": path})
-    return {"path": path, "source": source_view(saved), "href": f"/hosts/{host.id}/files?{query}"}
+    return {"path": path, "source": source_view(saved, host), "href": f"/hosts/{host.id}/files?{query}"}
 
 
 async def changes_view(
-    files: SavedFiles, host: Host, path: str, source: str | None, against: str | None
+    files: SavedFiles, host: FileOwner, path: str, source: str | None, against: str | None
 ) -> SavedFileChanges:
     """Return the differences between two saved versions of a file: `against` (old) and `source` (new)."""
     comparison = await changes(files, host, unescaped(path), source, against)
     return {
-        "source": source_view(comparison.new),
-        "against": source_view(comparison.old) if comparison.old else None,
+        "source": source_view(comparison.new, host),
+        "against": source_view(comparison.old, host) if comparison.old else None,
         "differences": comparison.differences,
         "diff": comparison.diff,
     }

@@ -4,21 +4,25 @@ import re
 from contextlib import suppress
 from typing import Annotated
 
-from quart import Blueprint, Response, request
+from quart import Blueprint, Response, g, request
 
+from provd.domain.cluster.config_backup import FileOwner, RemovedHost
 from provd.domain.errors import NotFound, StoreError
-from provd.domain.hosts import Host, HostId
+from provd.domain.hosts import HostId
 from provd.domain.text.file_names import unescaped
 from provd.host_os.config_backup.browse.browsing import explain_read_errors, find, sources
 from provd.host_os.config_backup.browse.reading import SavedFiles
 from provd.parts import Parts
+from provd.store.host_os import removed_hosts
 from provd.web.downloads import streamed
 from provd.web.host_os.saved_file_views import (
     FileMatchList,
     FileSourceList,
+    KeptCopyList,
     SavedFileChanges,
     SavedFileListing,
     changes_view,
+    kept_copies_view,
     listing_view,
     matches_view,
     sources_view,
@@ -40,16 +44,34 @@ Source = Annotated[
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
-    """Return the routes that list, search, compare and download the saved files of a host, and their page."""
+    """Return the routes that list, search, compare, download and delete saved files, and their page."""
     routes = Blueprint("saved_files", __name__)
     recent: dict[str, dict[str, object]] = {}
     files = parts.host_os.saved_files
+
+    def owner(host_id: HostId) -> FileOwner:
+        return parts.store.read(lambda db: removed_hosts.host_or_removed(db, host_id))
+
+    @routes.get("/api/saved-files")
+    @endpoint
+    async def list_kept_copies() -> KeptCopyList:
+        """List the archives of all hosts, and the configuration backups of removed hosts."""
+        return kept_copies_view(parts.host_os.kept_copies)
+
+    @routes.delete("/api/saved-files/<name>")
+    @endpoint
+    async def delete_kept_copy(name: str) -> None:
+        """Delete an archive, or a configuration backup of a removed host.
+
+        The name is one such as `archive-3`. It is refused while an operation of the host runs.
+        """
+        await parts.host_os.kept_copies.delete(name, g.actor)
 
     @routes.get("/api/hosts/<id:host_id>/files/sources")
     @endpoint
     async def list_file_sources(host_id: HostId) -> FileSourceList:
         """List the configuration backups and archives that have files of a host."""
-        return sources_view(files, parts.app_state.host(host_id))
+        return sources_view(files, owner(host_id))
 
     @routes.get("/api/hosts/<id:host_id>/files")
     @endpoint
@@ -62,7 +84,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         limit: Limit = ROWS,
     ) -> SavedFileListing:
         """Show a saved file, or list one level of a saved folder."""
-        return await listing_view(files, parts.app_state.host(host_id), path, source, after, limit)
+        return await listing_view(files, owner(host_id), path, source, after, limit)
 
     @routes.get("/api/hosts/<id:host_id>/files/search")
     @endpoint
@@ -74,7 +96,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         limit: Limit = ROWS,
     ) -> FileMatchList:
         """Find files by their name in all configuration backups and archives, also deleted ones."""
-        return await matches_view(files, parts.app_state.host(host_id), name, source, limit)
+        return await matches_view(files, owner(host_id), name, source, limit)
 
     @routes.get("/api/hosts/<id:host_id>/files/changes")
     @endpoint
@@ -89,7 +111,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
         Without `source` and `against`, it shows the last change.
         """
-        return await changes_view(files, parts.app_state.host(host_id), path, source, against)
+        return await changes_view(files, owner(host_id), path, source, against)
 
     @routes.get("/api/hosts/<id:host_id>/files/download")
     @endpoint
@@ -100,7 +122,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
         It can contain secrets. provd verifies the content first, so a large download takes time to start.
         """
-        host = parts.app_state.host(host_id)
+        host = owner(host_id)
         found = await find(files, sources(files, host, source), unescaped(path))
         saved = found.saved
         item = found.item
@@ -119,7 +141,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     async def show_saved_files(host_id: HostId) -> Response:
         page = pages.open("hosts/files.html")
         try:
-            host = parts.app_state.host(host_id)
+            host = owner(host_id)
         except NotFound as exc:
             return await pages.missing(exc)
         asked = [request.args.get(name) or None for name in ("path", "source", "after", "against")]
@@ -131,14 +153,14 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             shown = recent[key] = await _page_context(files, host, *asked)
             if len(recent) > OPEN_PAGES:
                 del recent[next(iter(recent))]
-        return page.draw(host=host, kept=kept, **shown)
+        return page.draw(host=host, is_removed=isinstance(host, RemovedHost), kept=kept, **shown)
 
     return routes
 
 
 async def _page_context(
     files: SavedFiles,
-    host: Host,
+    host: FileOwner,
     path: str | None,
     source: str | None,
     after: str | None,

@@ -38,7 +38,7 @@ from provd.web.hosts.running_system import running_system
 from provd.web.json_views import View, activity_view, operation_view, rfc3339
 from provd.web.operations.unfinished_steps import unfinished_steps_view
 from provd.web.provisioning.boot_progress import boot_progress_view
-from provd.web.provisioning.remove import ends_replacement, removal_warnings
+from provd.web.provisioning.remove import removal_warnings
 from provd.web.provisioning.wipe import certificates
 from provd.web.recovery.dead_node import cost_of, next_step_of, outage_of
 from provd.web.recovery.failback import return_card
@@ -102,7 +102,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             next_step=next_step_of(parts, host, outage),
             cost=cost_of(parts, host),
             forgets=removal_warnings(parts, host),
-            ends_replacement=ends_replacement(parts, host),
             move=move_view(parts, host),
             pending=node_updates_view(parts, host),
             outlook=summary,

@@ -160,6 +160,7 @@ ROUTES = (
     RouteClass(r"/api/docs|/manual(/.+)?", Plane.OPERATOR, 0, page=True),
     RouteClass(r"/api/operations/{}/old-settings", Plane.OPERATOR, 0, read=Role.ADMIN),
     RouteClass(r"/api/hosts/{}/files(/.+)?", Plane.OPERATOR, 0, read=Role.ADMIN, secrets=True),
+    RouteClass(r"/api/saved-files(/{})?", Plane.OPERATOR, 0, read=Role.ADMIN, write=Role.ADMIN),
     RouteClass(r"/hosts/{}/files", Plane.OPERATOR, 0, read=Role.ADMIN, page=True, secrets=True),
     RouteClass(r"/api/hosts/apply", Plane.OPERATOR, 1024 * KIB, Body.JSON),
     RouteClass(r"/api/.+", Plane.OPERATOR, 64 * KIB, Body.JSON),

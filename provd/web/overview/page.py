@@ -22,6 +22,8 @@ from provd.status.hosts import attention_of, displayed_host
 from provd.status.waits import delay_of
 from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db, now
+from provd.store.host_os import removed_hosts
+from provd.web.host_os.saved_file_views import removed_owners_view
 from provd.web.hosts.host import notes_of
 from provd.web.hosts.host_views import HostRecord, records_of
 from provd.web.hosts.machine_questions import undecided_machines
@@ -181,10 +183,12 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             for host in everyone.values()
             if (guests := overview.guests.get(host.hostname)) is not None
         }
+        has_removed_hosts = bool(parts.store.read_cached(removed_hosts.everyone))
         return page.knowing({"/updates": overview.updatable}).render(
             tiles=tiles(parts, [everyone[cast("HostId", host["id"])] for host in shown], nodes, queued),
             overview=overview,
             rollout=rollout,
+            removed_hosts=removed_owners_view(parts.host_os.kept_copies) if has_removed_hosts else [],
             last_page=-(-len(matching) // ON_A_PAGE),
             paused=[
                 paused_view(

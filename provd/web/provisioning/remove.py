@@ -7,6 +7,7 @@ from attrs import frozen
 from quart import Blueprint, Response
 
 from provd.cluster.undo_advice import commands_by_hand
+from provd.domain.cluster.config_backup import RETENTION
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Guests, Kind, UnfinishedStep
@@ -16,7 +17,6 @@ from provd.provisioning.wipe.disks import check_idle_and_unprotected
 from provd.store import operations, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.store.guests import guest_orders
-from provd.store.host_os import config_backup
 from provd.store.recovery import failback
 from provd.web.host_os.config_backup import config_backups_view
 from provd.web.hosts.host_views import check_password
@@ -52,9 +52,6 @@ class RemovalView(TypedDict):
     steps: Sequence[str]
     forgets: Sequence[str]
     """What provd deletes or no longer looks after, as sentences."""
-    ends_replacement: bool
-    """It does not run in the cluster, and provd deletes the configuration backup that its replacement needs.
-    """
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -84,11 +81,14 @@ def removal_warnings(parts: Parts, host: Host, *, stays: bool = True) -> list[st
     name = host.hostname
     sentences = []
     if saved["snapshots"]:
-        sentences.append("provd deletes its configuration backups, which a replacement needs.")
+        sentences.append(
+            f"provd deletes its configuration backups after {RETENTION.days} days. A replacement needs them: "
+            f"to get them back until then, register {name} again with the MAC address {host.mac}."
+        )
     if saved["archives"]:
         sentences.append(
-            "provd deletes the archives of its rebuilds, which may have the only copy of files of the old "
-            f"system: see `provd host files {name}`."
+            f"Archives with your files stay until you delete them, and others for {RETENTION.days} days: see "
+            f"`provd host files {name}`."
         )
     if read(lambda db: maintenance.is_on(db, host.id)):
         sentences.append(f"{name} is in maintenance. provd does not end that, and brings no guest back.")
@@ -112,15 +112,6 @@ def _as_left(unfinished: UnfinishedStep) -> str:
     return unfinished.message
 
 
-def ends_replacement(parts: Parts, host: Host) -> bool:
-    """Whether removing the host deletes a configuration backup that its replacement may need.
-
-    That is so if it has one and was not online at the last check, because such a node may be dead.
-    """
-    has_backup = parts.store.read(lambda db: config_backup.latest(db, host.id)) is not None
-    return has_backup and not parts.monitoring.cluster_monitor.has_online(host.hostname)
-
-
 async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckRequest) -> RemovalView:
     """Check what removing a host would do to its guests, the quorum and provd's records. Changes nothing.
 
@@ -138,7 +129,6 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
         spare_votes=None,
         steps=[],
         forgets=removal_warnings(parts, host, stays=request.keep),
-        ends_replacement=ends_replacement(parts, host),
     )
     if request.keep:
         busy = parts.store.read(lambda db: operations.busy(db, host))

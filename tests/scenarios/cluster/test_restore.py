@@ -23,7 +23,7 @@ async def test_a_rollout_restores_the_node(tmp_path, bridge, adopt):
         choice = ["--restore", "everything"] if adopt else []
         started = await provd("cluster", "rebuild", *choice, "--yes", config=config)
         assert started.status == 0, started.err
-        assert (CRON_JOB in started.err.partition("Kept 30 days")[2]) != adopt
+        assert (CRON_JOB in started.err.partition("Archived")[2]) != adopt
         operation = {"id": (await world.until(host, "installing", "first_boot", "joining"))["operation_id"]}
         over = await world.until_over(operation)
         assert "restore verified" in await world.messages(over)

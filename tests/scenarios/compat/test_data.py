@@ -111,7 +111,9 @@ async def test_saved_settings_and_archives_open_whole(world, file):
     write_state(world, file.parents[1], snapshot)
     await world.start()
     listed = await world.call("GET", "/api/hosts/1/files/sources")
-    assert_contains(listed, snapshot["sources"])
+    # These archives do not say what they hold, so they no longer expire.
+    recorded = [source | {"expires_at": None} for source in snapshot["sources"]["sources"]]
+    assert_contains(listed, snapshot["sources"] | {"sources": recorded})
     assert {source["kind"] for source in listed["sources"]} == {"archive", "snapshot"}
     for source in listed["sources"]:
         download = await world.client.get(f"/api/hosts/1/files/download?source={source['name']}")

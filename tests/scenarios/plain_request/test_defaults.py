@@ -1,11 +1,16 @@
 """What a rebuild does with an empty request: it keeps all that it can, and refuses to lose the rest."""
 
+import re
+
 import pytest
 
 from deploy.lab.cluster.node import shadow
 from deploy.lab.machine.data_disks import Kind, read_data, write_data
 from provd.domain.activity import Event
 from provd.domain.lifecycle import State
+from provd.host_os.config_backup.archives import Archives
+from provd.store.host_os.archives import has_any
+from support.daemon.command import provd
 from support.daemon.world import open_world
 
 pytestmark = pytest.mark.simulated
@@ -97,6 +102,24 @@ async def test_a_node_without_corosync_is_read_like_any_other(tmp_path):
 
         assert (operation["outcome"], operation["unfinished_steps"]) == ("done", [])
         assert "archive.saved" in await world.events(operation)
+
+
+async def test_the_advice_on_a_full_disk_makes_room_for_the_archive(tmp_path, monkeypatch):
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
+        machine, host = await running_node(world)
+        put(machine, "srv/first")
+        assert (await world.until_over(await world.rebuild(host)))["outcome"] == "done"
+        file = world.database.with_name("archives.db")
+        monkeypatch.setattr(Archives, "_free_bytes", lambda _: 1000 if has_any(file) else 1 << 30)
+        put(machine, "srv/second", "x" * 5000)
+
+        assert "`provd host files --delete SOURCE`" in (await refusal(world, host))["settings"]
+        listed = await provd("host", "files", config=world.lab.configuration)
+        assert re.search(r"archive-1 +pve3 .* never", listed.out)
+        await provd("host", "files", "--delete", "archive-1", "-y", config=world.lab.configuration)
+
+        plan = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true")
+        assert plan["verdict"] != "blocked", plan["checks"]
 
 
 async def test_without_an_ssh_key_the_owners_files_block(tmp_path):

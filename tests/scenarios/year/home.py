@@ -164,13 +164,15 @@ class Home:
         return response.content if response.status_code == 200 else None
 
     async def archive(self, node, path, content):
-        """Leave an archive as a rebuild does."""
+        """Leave an archive of logs, as a rebuild does."""
         host = self.parts.app_state.host(self.host_ids[node.name])
         rebuild = SimpleNamespace(id=0, started_at=now())
         files = [(path[1:], Entry(content), [content])]
         with archives.open_archives(self.parts.config.paths.archives) as store:
             tree = await trio.to_thread.run_sync(trees.write, Writer(store, self.parts.seal), files)
-            await store.write(lambda db: archives.add(db, host, rebuild, tree, 1, len(content), now()))
+            await store.write(
+                lambda db: archives.add(db, host, rebuild, tree, 1, len(content), now(), expires=True)
+            )
 
 
 @asynccontextmanager

@@ -40,7 +40,7 @@ ENDINGS = {"concern.ended", "node.back"}
 LONGEST_GAP = 3 * DAY
 ARCHIVE_LIVES = 30 * DAY
 EDITED = "/etc/cron.d/owner"
-ARCHIVED = "/srv/notes"
+ARCHIVED = "/var/log/notes"
 LIMITS = {"threads": 1, "new descriptors": 10, "copies in a place": 8, "MB": 30, "equal alarms": 4}
 
 

@@ -6,9 +6,8 @@ from typing import Literal
 
 from attrs import define, frozen
 
-from provd.domain.cluster.config_backup import Archive
+from provd.domain.cluster.config_backup import Archive, FileOwner
 from provd.domain.errors import ContentDamaged, NotFound, OtherSealingKey, ProfileFailed, StoreError
-from provd.domain.hosts import Host
 from provd.domain.text.file_names import escaped
 from provd.domain.text.labels import source_label
 from provd.domain.text.untrusted_json import one_line
@@ -83,7 +82,7 @@ def from_label(name: str | None) -> str | None:
     return name and name.replace("settings", "snapshot")
 
 
-def sources(files: SavedFiles, host: Host, name: str | None) -> list[Saved]:
+def sources(files: SavedFiles, host: FileOwner, name: str | None) -> list[Saved]:
     """Return the host's archives and configuration backups that `name` selects. Raises `NotFound` if none.
 
     `name` is one such as `archive-3`, a kind such as `snapshot`, or None for all. Archives come first: a
@@ -165,7 +164,7 @@ async def search(files: SavedFiles, among: Sequence[Saved], path: str, limit: in
     return Matches(found, unread)
 
 
-async def other_copies(files: SavedFiles, host: Host, shown: FolderListing) -> list[FolderListing]:
+async def other_copies(files: SavedFiles, host: FileOwner, shown: FolderListing) -> list[FolderListing]:
     """List the shown path in the host's other archives and newest configuration backup, where they have it.
 
     An identical file is left out. An archive has only a part of a folder, and a later rebuild archives what

@@ -8,8 +8,8 @@ from itertools import pairwise
 import trio
 from attrs import frozen
 
+from provd.domain.cluster.config_backup import FileOwner
 from provd.domain.errors import NotFound
-from provd.domain.hosts import Host
 from provd.domain.text import wording
 from provd.domain.text.file_names import escaped
 from provd.domain.text.untrusted_json import one_line
@@ -51,7 +51,7 @@ class Changes:
 
 
 async def changes(
-    files: SavedFiles, host: Host, path: str, source: str | None, against: str | None
+    files: SavedFiles, host: FileOwner, path: str, source: str | None, against: str | None
 ) -> Changes:
     """Compare a host's file in the archive or configuration backup `source` with that in `against`.
 

@@ -9,9 +9,8 @@ from typing import Generic, TypeVar
 import trio
 from attrs import frozen
 
-from provd.domain.cluster.config_backup import Archive, ConfigBackup
+from provd.domain.cluster.config_backup import Archive, ConfigBackup, FileOwner, RemovedHost
 from provd.domain.errors import ContentDamaged, NotFound
-from provd.domain.hosts import Host
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup.archives import Archives
 from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
@@ -58,13 +57,15 @@ class SavedFiles:
     _backup_files: ConfigBackupFiles
     _archives: Archives
 
-    def config_backups(self, host: Host) -> list[ConfigBackup]:
+    def config_backups(self, host: FileOwner) -> list[ConfigBackup]:
         """Return the configuration backups of a host, newest first."""
-        return self._backup_files.store.read(lambda db: config_backup.history(db, host.id))
+        select = config_backup.of_removed_host if isinstance(host, RemovedHost) else config_backup.history
+        return self._backup_files.store.read(lambda db: select(db, host.id))
 
-    def archives(self, host: Host) -> list[Archive]:
+    def archives(self, host: FileOwner) -> list[Archive]:
         """Return the archives of a host, newest first. Their IDs are separate from those of backups."""
-        return self._archives.of(host)
+        owned = self._archives.with_owners(self._backup_files.store)
+        return [archive for archive, owner in owned if owner is not None and owner.id == host.id]
 
     def entries(
         self, saved: Saved, folder: str = "", seen: set[bytes] | None = None

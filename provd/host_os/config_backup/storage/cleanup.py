@@ -8,7 +8,7 @@ from attrs import field, frozen
 from provd.domain.background_jobs import BackgroundJob, Record
 from provd.host_os.config_backup.archives import Archives
 from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
-from provd.store import hosts, operations
+from provd.store import operations
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import Db, now
 
@@ -39,7 +39,7 @@ class SavedFilesCleanup:
     archives: Archives
     clock_doubt: Callable[[], Awaitable[str]]
     """Returns why provd's clock may be wrong, or an empty text."""
-    _seen: set[tuple[str, int]] = field(init=False, factory=set)
+    _seen: set[int] = field(init=False, factory=set)
 
     @property
     def scheduled_jobs(self) -> list[ScheduledJob]:
@@ -54,7 +54,7 @@ class SavedFilesCleanup:
         """Delete the content that no configuration backup uses, and the archives due for deletion."""
         store = self.backup_files.store
         self._seen.clear()
-        self._seen.update(store.read(_owners))
+        self._seen.update(store.read(_active_operations))
         await self.backup_files.sweep()
         if self.archives.path.exists():
             await self.archives.clean(store, await confirmed_time(self.clock_doubt))
@@ -68,8 +68,8 @@ class SavedFilesCleanup:
         await self.backup_files.verify()
 
     def _is_cleanup_due(self, _subject: str, _record: Record) -> bool:
-        """Whether a host was removed or an operation has ended since the last clean-up."""
-        present = self.backup_files.store.read(_owners)
+        """Whether an operation has ended since the last clean-up."""
+        present = self.backup_files.store.read(_active_operations)
         self._seen.update(present)
         return self._seen != present
 
@@ -83,7 +83,6 @@ async def confirmed_time(clock_doubt: Callable[[], Awaitable[str]]) -> datetime 
     return None if await clock_doubt() else min(before, now())
 
 
-def _owners(db: Db) -> set[tuple[str, int]]:
-    """Return the kind and ID of each host and active operation. Saved files can expire when one is gone."""
-    running = {("operation", operation.id) for operation in operations.active(db)}
-    return {("host", host.id) for host in hosts.everyone(db)} | running
+def _active_operations(db: Db) -> set[int]:
+    """Return the IDs of the active operations. When one ends, it may leave content that nothing uses."""
+    return {operation.id for operation in operations.active(db)}

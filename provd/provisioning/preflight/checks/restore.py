@@ -123,6 +123,7 @@ def _how_to_keep(facts: RebuildFacts, forecast: RestorePreview) -> str:
     if restoration.present is not None and (restoration.unarchived or not restoration.archive_room):
         room = size(restoration.archive_room)
         advice += f" The archive has {room}: raise `proxmox.archive_limit`, or make room on provd's disk."
+        advice = f"{advice} {restoration.room_advice}".rstrip()
     if restoration.plan is not None and restoration.restore is not Restore.EVERYTHING:
         advice += " The choice `everything` restores added packages, users and files."
     return advice

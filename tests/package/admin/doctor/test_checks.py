@@ -319,14 +319,14 @@ def test_warns_about_low_disk_space(tmp_path: Path) -> None:
     places = [tmp_path / "state", tmp_path / "state" / "images"]
     free = psutil.disk_usage(str(tmp_path)).free
     if free > 2 * storage.GIB:
-        assert results(storage.check_disk(places, [])) == [Result.OK]
+        assert results(storage.check_disk(places, [], tmp_path / "archives.db")) == [Result.OK]
     huge = KnownImage(name="x", default=True, files={tmp_path / "iso": free * 2})
-    assert results(storage.check_disk(places, [huge])) == [Result.WARNING]
+    assert results(storage.check_disk(places, [huge], tmp_path / "archives.db")) == [Result.WARNING]
 
 
 def test_checks_the_disk_of_a_directory_that_it_cannot_see(tmp_path: Path) -> None:
     """As an ordinary user. Root can see all, so the test uses a name that is too long."""
-    assert len(list(storage.check_disk([tmp_path / ("x" * 300)], []))) == 1
+    assert len(list(storage.check_disk([tmp_path / ("x" * 300)], [], tmp_path / "archives.db"))) == 1
 
 
 def test_a_readable_password_file_is_a_problem(tmp_path: Path) -> None:

@@ -9,10 +9,8 @@ from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
 import pytest
-import trio
 from attrs import evolve
 
-from package.system.ssh.ssh_server import eventually
 from package.system.ssh.ssh_server import sshd as sshd
 from package.web.page_lab import host_in
 from provd.domain.errors import ProfileFailed, StoreError
@@ -22,13 +20,13 @@ from provd.host_os.config_backup import archives as module
 from provd.host_os.config_backup import transfer
 from provd.host_os.config_backup.read import covered, unpackaged_files
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.storage.cleanup import SavedFilesCleanup, confirmed_time
+from provd.host_os.config_backup.storage.cleanup import confirmed_time
 from provd.host_os.config_backup.storage.spool import CHUNK
 from provd.host_os.restore.coverage import Selection
-from provd.operations.scheduler import run_background_job
 from provd.proxmox.ssh.shell import shell
-from provd.store import hosts, operations
+from provd.store import operations
 from provd.store.database import now, open_store
+from provd.store.host_os import removed_hosts
 from provd.system.ssh.paramiko_session import ParamikoSession
 
 LARGE = random.Random(1).randbytes(9 * CHUNK)
@@ -65,6 +63,9 @@ class ClusterNode:
     async def entries(self, archive):
         batches = self.parts.host_os.saved_files.entries(archive)
         return {path.removeprefix(self.prefix): entry async for batch in batches for path, entry in batch}
+
+    def stored(self):
+        return self.parts.host_os.saved_files.archives(self.host)
 
     def on_disk(self):
         return sum(file.stat().st_size for file in self.archives.path.parent.glob("archives.db*"))
@@ -180,7 +181,7 @@ async def test_a_promised_file_without_room_fails_the_archive(cluster_node, monk
         cluster_node.put(name, bytes(60))
     with pytest.raises(ProfileFailed, match="srv/b no longer fits"):
         await cluster_node.take("a", "srv/", room=room)
-    assert cluster_node.archives.of(cluster_node.host) == []
+    assert cluster_node.stored() == []
 
 
 async def test_a_file_that_changes_while_it_is_read_is_named(cluster_node, monkeypatch):
@@ -226,7 +227,7 @@ async def test_a_failed_archive_leaves_nothing(cluster_node, name, error):
     with pytest.raises(ProfileFailed, match=error):
         await cluster_node.take("a", "link", name)
     await cluster_node.archives.clean(cluster_node.parts.store, now())
-    assert cluster_node.archives.of(cluster_node.host) == []
+    assert cluster_node.stored() == []
     assert cluster_node.on_disk() < EMPTY
 
 
@@ -243,16 +244,16 @@ async def test_the_reserve_of_the_disk_is_neither_offered_nor_used(cluster_node,
     assert cluster_node.archives.room() == 0
 
 
-async def test_each_archive_is_kept_for_30_days_and_then_frees_its_space(cluster_node):
+async def test_an_archive_of_logs_is_kept_for_30_days_and_then_frees_its_space(cluster_node):
     for content in (LARGE, b"text"):
         cluster_node.put("a", content)
-        await cluster_node.take("a")
+        await cluster_node.take(usual=["a"])
         cluster_node.operation = evolve(cluster_node.operation, id=2)
-    second, first = cluster_node.archives.of(cluster_node.host)
+    second, first = cluster_node.stored()
     await cluster_node.archives.clean(cluster_node.parts.store, first.taken_at + timedelta(days=29))
     assert (await cluster_node.entries(first))["a"].content == LARGE
     await cluster_node.archives.clean(cluster_node.parts.store, first.taken_at + timedelta(days=30))
-    assert cluster_node.archives.of(cluster_node.host) == [second]
+    assert cluster_node.stored() == [second]
     assert cluster_node.on_disk() < EMPTY
 
 
@@ -264,36 +265,45 @@ async def test_only_a_time_that_the_cluster_confirms_ends_an_archive(
 ):
     """The clock is ahead by `weeks`, before and after the question."""
     cluster_node.put("a", b"text")
-    await cluster_node.take("a")
+    await cluster_node.take(usual=["a"])
     times = (now() + timedelta(weeks=week) for week in weeks)
     monkeypatch.setattr("provd.host_os.config_backup.storage.cleanup.now", lambda: next(times))
     await cluster_node.archives.clean(
         cluster_node.parts.store, await confirmed_time(AsyncMock(return_value=doubt))
     )
-    assert len(cluster_node.archives.of(cluster_node.host)) == kept
+    assert len(cluster_node.stored()) == kept
 
 
 async def test_an_archive_outlives_the_correction_of_a_slow_clock(cluster_node, monkeypatch):
     monkeypatch.setattr(module, "now", lambda: now() - timedelta(weeks=6))
     cluster_node.put("a", b"text")
-    archive = await cluster_node.take("a")
+    archive = await cluster_node.take(usual=["a"])
     await cluster_node.archives.clean(cluster_node.parts.store, now())
-    assert cluster_node.archives.of(cluster_node.host) == [archive]
+    assert cluster_node.stored() == [archive]
 
 
-async def test_archives_are_deleted_with_their_host(cluster_node, nursery):
-    parts = cluster_node.parts
+async def test_an_archive_with_the_owners_files_stays_until_it_is_deleted(cluster_node):
+    cluster_node.put("a", LARGE)
+    archive = await cluster_node.take("a")
+    await cluster_node.archives.clean(cluster_node.parts.store, now() + timedelta(days=9999))
+    assert cluster_node.stored() == [archive]
+    await cluster_node.archives.delete(archive)
+    assert cluster_node.stored() == []
+    assert cluster_node.on_disk() < EMPTY
+
+
+async def test_a_removed_host_keeps_its_logs_for_30_days_and_the_owners_files_for_good(cluster_node):
+    store = cluster_node.parts.store
     cluster_node.put("a", b"text")
-    await cluster_node.take("a")
-    doubt = AsyncMock(return_value="no node answers")
-    clean, _ = SavedFilesCleanup(
-        parts.host_os.system_reader.backup_files, cluster_node.archives, doubt
-    ).scheduled_jobs
-    parts.app_state.background_jobs.add(clean)
-    nursery.start_soon(run_background_job, parts.app_state, clean)
-    await trio.testing.wait_all_tasks_blocked()
-    await parts.app_state.change(lambda change: hosts.remove(change.db, cluster_node.host.id))
-    await eventually(lambda: not cluster_node.archives.of(cluster_node.host))
+    own = await cluster_node.take("a")
+    cluster_node.operation = evolve(cluster_node.operation, id=2)
+    await cluster_node.take(usual=["a"])
+    removed_at = now() + timedelta(days=20)
+    await store.write(lambda db: removed_hosts.remove(db, cluster_node.host, removed_at))
+    await cluster_node.archives.clean(store, removed_at + timedelta(days=29))
+    assert len(cluster_node.stored()) == 2
+    await cluster_node.archives.clean(store, removed_at + timedelta(days=31))
+    assert cluster_node.stored() == [own]
 
 
 async def test_another_database_or_a_lost_file_confuses_nothing(cluster_node, tmp_path):
@@ -305,12 +315,13 @@ async def test_another_database_or_a_lost_file_confuses_nothing(cluster_node, tm
     archive = await cluster_node.take("a")
     with open_store(tmp_path / "new/provd.db") as new:
         await archives.clean(new, now())
+        assert archives.with_owners(new) == [(archive, None)]
     assert archives.taken_by(host, operation) == archive
     assert archives.taken_by(host, evolve(operation, started_at=later)) is None
-    assert archives.of(evolve(host, registered_at=later)) == []
+    assert archives.taken_by(evolve(host, registered_at=later), operation) is None
     archives.path.write_bytes(b"x" * 9999)
     with pytest.raises(StoreError, match="Delete it"):
-        archives.of(host)
+        cluster_node.stored()
     archives.path.unlink()
-    assert archives.of(host) == []
+    assert cluster_node.stored() == []
     assert (await cluster_node.take("a")).files == 1

@@ -60,7 +60,7 @@ async def view(parts, route="", status=200, **query):
 async def test_lists_the_sources_and_one_level_with_sums(parts, host):
     archive, *snapshots = (await view(parts, "/sources"))["sources"]
     assert archive["name"] == "archive-1"
-    assert archive["expires_at"] > archive["taken_at"]
+    assert archive["expires_at"] is None
     assert [backup["name"] for backup in snapshots] == ["snapshot-3", "snapshot-2", "snapshot-1"]
     listed = [
         (entry["name"], entry["type"], entry["size"])
@@ -145,7 +145,7 @@ async def test_other_copies_and_places_are_named(parts, host, command):
     assert others == {"/opt/app": ["archive-1", "snapshot-3"], "/opt/app/config.yml": ["archive-1"]}
     assert "has 3 files there" in (await command("/opt/app", "--download")).output
     assert (await view(parts, status=404, path=" *.yml "))["detail"].endswith(": /opt/app/config.yml")
-    assert "the only copy" in Page(await html(parts, "/hosts/1")).text
+    assert "stay until you delete them" in Page(await html(parts, "/hosts/1")).text
 
 
 @pytest.mark.parametrize(
@@ -182,7 +182,7 @@ async def test_only_admins_get_the_files_and_never_compressed(parts, host):
     rules = [
         rule.rule for rule in app_of(parts).url_map.iter_rules() if rule.endpoint.startswith("saved_files")
     ]
-    assert [class_of(rule).read for rule in rules] == [Role.ADMIN] * 6
+    assert [class_of(rule).read for rule in rules] == [Role.ADMIN] * 8
     response = await get(parts, "/hosts/1/files?path=/etc/hosts", **{"Accept-Encoding": "gzip"})
     assert not response.content_encoding
 
