@@ -127,10 +127,7 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
                 f"To allow that, {USE_BACKUPS}. provd also saves and restores the cluster's configuration.",
             )
         case Quorum.LAST_NODE:
-            advice = (
-                f"`provd host remove {name} --cluster keep` removes it from provd only, with its "
-                "configuration backups."
-            )
+            advice = f"`provd host remove {name} --cluster keep` removes it from provd only."
             if stop_request.erases:
                 advice = erase_only_node(name.lower())
             return impossible(

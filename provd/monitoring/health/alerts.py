@@ -130,7 +130,7 @@ def _next_step(host: Host | None, reading: Reading, *, was_rescued: bool, may_st
         return CHECK_CLUSTER
     name = host.hostname
     if contact is Contact.UNLISTED:
-        advice = "If no machine will take its place, remove the host instead, with its configuration backups."
+        advice = "If no machine will take its place, remove the host instead."
     elif reading.is_locked_out:
         advice = f"The old system of {name} is locked out of the cluster. Finish its replacement."
     elif contact is not Contact.OFFLINE or not any(guest.is_down for guest in reading.guests):

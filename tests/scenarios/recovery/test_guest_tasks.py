@@ -167,17 +167,6 @@ async def test_a_removal_is_checked_first_and_names_what_provd_forgets(tmp_path)
         assert "need attention: 100, 101" in done.err
 
 
-async def test_a_dead_node_that_was_removed_can_be_registered_again_and_replaced(tmp_path):
-    async with replace_steps(tmp_path) as (world, machine, host):
-        await world.call("DELETE", f"/api/hosts/{host['id']}?cluster=keep", expect=204)
-        again = await world.register_node(machine)
-        plan = await world.call("POST", f"/api/hosts/{again['id']}/replace?dry_run=true", {})
-        assert [check["result"] for check in plan["checks"] if check["name"] == "snapshot"] in (
-            ["ok"],
-            ["warning"],
-        )
-
-
 async def test_a_half_restored_guest_does_not_start(tmp_path):
     async with replace_steps(tmp_path) as (world, machine, _):
         await actions(world)

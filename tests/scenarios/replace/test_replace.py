@@ -32,6 +32,24 @@ def add_guests(world):
         state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
 
 
+async def test_a_removed_dead_node_comes_back_once_it_is_registered_again(tmp_path):
+    async with handmade(tmp_path) as (world, machine, removed, files):
+        await world.call("POST", f"/api/hosts/{removed['id']}/snapshots")
+        await world.power_off(machine)
+        await world.call("DELETE", f"/api/hosts/{removed['id']}?cluster=keep", expect=204)
+
+        host = await world.register_node(machine)
+        path = f"/api/hosts/{host['id']}/replace"
+        request = {"old_system_is_off": True, "disks": [machine.hardware.disks[0].serial], "force": ["disks"]}
+        operation = await world.call("POST", path, request, expect=202)
+        await world.until(host, "pxe_ready")
+        world.power_on(machine)
+
+        assert (await world.until_over(operation))["outcome"] == "done"
+        assert machine.wipes() == 1
+        assert changed(machine, files) == set()
+
+
 async def test_another_machine_takes_the_place_of_a_dead_node(tmp_path):
     async with handmade(tmp_path) as (world, old, host, files):
         path = f"/api/hosts/{host['id']}"

@@ -89,10 +89,8 @@ def _standalone_advice(facts: RebuildFacts) -> str:
         return f"{keep} {reinstall_only_node(facts.name)}"
     if facts.lookup.node(facts.name) is None:
         return keep
-    return (
-        f"{keep} To take it out, run `provd host remove {facts.name} --cluster remove`, which deletes its "
-        "configuration backups, and register it again."
-    )
+    remove = f"provd host remove {facts.name} --cluster remove"
+    return f"{keep} To take it out, run `{remove}`, and register it again."
 
 
 def credentials(facts: RebuildFacts) -> Check | None:

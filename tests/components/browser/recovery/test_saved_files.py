@@ -11,7 +11,7 @@ from support.browser.pages import open_page
 from support.saved_files import add_examples
 
 
-def test_files_are_browsed_downloaded_and_compared(tmp_path, visit, screenshots):
+def test_files_are_browsed_downloaded_compared_and_deleted(tmp_path, visit, screenshots):
     async def save(configuration):
         async with open_parts(load_file(configuration, {}), {}) as parts:
             await add_examples(parts, await host_in(parts, State.READY, server_type="nuc"))
@@ -34,3 +34,7 @@ def test_files_are_browsed_downloaded_and_compared(tmp_path, visit, screenshots)
         page.get_by_role("link", name="Compare with configuration backup 1").click()
         expect(page.locator("#changes")).to_contain_text("+10.0.0.2")
         screenshots.observe(page, "saved file")
+        page.get_by_role("button", name="Delete archive 1").click()
+        page.get_by_role("dialog").get_by_role("button", name="Delete", exact=True).click()
+        expect(page.get_by_role("link", name="Archive 1", exact=True)).to_have_count(0)
+        expect(page.get_by_role("link", name="Configuration backup 1", exact=True)).to_be_visible()
