@@ -215,4 +215,4 @@ async def test_the_first_installation_of_a_standalone_host_is_no_rebuild_and_no_
         page = (await world.client.get("/ops/1")).text
         assert "<h1>Installation of" in page
         assert "Join the cluster" not in page
-        assert "Rebuild new" in (await terminal.run("host rebuild new --dry-run"))[1]
+        assert "Rebuild new" in (await terminal.run("host rebuild new --dry-run --force"))[1]

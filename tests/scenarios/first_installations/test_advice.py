@@ -95,13 +95,19 @@ async def test_the_files_of_a_former_node_can_be_moved_aside(tmp_path):
         assert "former node" not in (await site.world.client.post(f"{site.path}/rebuild?dry_run=true")).text
 
 
+async def install_without_live_system(site):
+    await site.world.stop()
+    site.world.use_installer_url()
+    await site.world.start()
+    await site.register()
+    await site.world.call("PATCH", site.path, {"options": {"disks": [site.machine.hardware.disks[0].serial]}})
+    await site.start(site.draw.way)
+
+
 async def test_a_conflict_that_is_not_proven_is_only_named(tmp_path):
     """Without the live system, and behind a proxy, provd learns the address only from the new system."""
     async with open_site(tmp_path, Draw(lease_owner="guest")) as site:
-        await site.world.stop()
-        site.world.use_installer_url()
-        await site.world.start()
-        await site.install()
+        await install_without_live_system(site)
         assert site.result["outcome"] == "done"
         assert f"{LEASE}, which is also the address of CT 140" in site.said
 
@@ -110,10 +116,7 @@ async def test_a_request_through_a_proxy_in_a_guest_is_answered_with_a_warning(t
     async with open_site(tmp_path, Draw(lease_owner="guest")) as site:
         with site.world.cluster.edit() as state:
             state.guests[-1].config["net0"] = state.guests[-1].config["net0"].replace(LEASE, "127.0.0.1")
-        await site.world.stop()
-        site.world.use_installer_url()
-        await site.world.start()
-        await site.install()
+        await install_without_live_system(site)
         assert (site.result["outcome"], site.said) == ("done", "")
         assert Event.HOST_LEASE_DOUBTFUL in await site.world.events(site.result)
 

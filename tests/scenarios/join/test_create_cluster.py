@@ -58,5 +58,11 @@ async def test_bare_machines_become_a_cluster(bare: World) -> None:
     refused = await bare.call("POST", "/api/cluster/create", another, expect=409)
     assert "nuc1 was last seen as the node nuc1" in refused["detail"]
     await bare.call("DELETE", "/api/cluster/members/nuc1", expect=204)
+    refused = await bare.call("POST", "/api/cluster/create", another, expect=409)
+    assert "`provd host erase nuc1`" in refused["detail"]
+    await bare.power_off(machines[0])
+    erasure = await bare.call("POST", f"/api/hosts/{hosts[0]['id']}/wipe", {"hostname": "nuc1"}, expect=202)
+    bare.power_on(machines[0])
+    assert (await bare.until_over(erasure))["outcome"] == "done"
     checked = await bare.call("POST", "/api/cluster/create?dry_run=true", another)
     assert [host["verdict"] == "blocked" for host in checked["hosts"]] == [False, True, True]

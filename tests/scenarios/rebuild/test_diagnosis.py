@@ -122,6 +122,16 @@ async def boot_newer_installer(lab):
     lab.machine.release = "9.2"
 
 
+async def select_unread_disk(lab):
+    """The next boot has no live system, so provd cannot read the disk, and asks."""
+    world = lab.world
+    await world.power_off(lab.machine)
+    world.power_on(lab.machine)
+    await world.reported({"id": 1}, Event.DISKS_UNDECIDED)
+    serial = lab.machine.hardware.disks[0].serial
+    await world.call("POST", "/api/operations/1/system-disks", {"hostname": "nuc1", "disks": [serial]})
+
+
 async def add_nomodeset(lab):
     await lab.edit_type(installer_arguments=["nomodeset"])
 
@@ -153,7 +163,7 @@ CASES = {
     "boots from another card": Case("--mac 02:00:00:00:01:01", change_card, arrange=register_another_card),
     "the loader hangs": Case("next loader", faults={"hangs_in": "loader"}),
     "the image port is blocked": Case("Allow TCP port", allow_images, arrange=block_images),
-    "the live system hangs": Case("the installer directly", nothing, {"hangs_in": "live_system"}),
+    "the live system hangs": Case("the installer directly", select_unread_disk, {"hangs_in": "live_system"}),
     "the kernel needs nomodeset": Case("add nomodeset", add_nomodeset, {"needs_argument": "nomodeset"}),
     "the port forwards late": Case("edge port", faults={"port_forwards_late": True}, is_known=True),
     "no such management NIC": Case(
@@ -337,7 +347,7 @@ async def test_only_a_card_of_the_present_machine_is_proposed(world, monkeypatch
     other = lab.machine.hardware.nics[1].mac if is_same_machine else OTHER_MAC
     ended = await provd("host", "edit", "nuc1", "--mac", other, config=world.lab.configuration)
     assert ended.status == 0, ended.err
-    operation = await world.rebuild({"id": 1})
+    operation = await world.rebuild({"id": 1}, force="nuc1")
     await world.until({"id": 1}, "pxe_ready")
     lab.tracker.on_contact(BootContact(mac=Mac(lab.machine.mac), hop=Hop.DISCOVER, message="asked"))
     advice, _ = await first_advice(lab, operation)

@@ -62,7 +62,7 @@ async def test_asks_once_if_the_name_hits_a_data_disk(world):
     assert (await world.until_over(operation))["outcome"] == "done"
     await select(world, operation, tank.serial, expect=409)
     await world.power_off(machine)
-    again = await world.rebuild(host)
+    again = await world.rebuild(host, force=host["hostname"])
     world.power_on(machine)
     assert (await world.until_over(again))["outcome"] == "done"
     assert erased(machine) == {blank: 2}
@@ -77,7 +77,7 @@ async def test_asks_if_the_shown_disk_was_replaced(world):
     assert (await world.until_over(operation))["outcome"] == "done"
     await world.power_off(machine)
     machine.hardware = evolve(machine.hardware, disks=(evolve(drives(1)[0], serial="ANOTHER1"),))
-    operation = await world.rebuild(host)
+    operation = await world.rebuild(host, force=host["hostname"])
     world.power_on(machine)
     await world.reported(operation, Event.DISKS_UNDECIDED, "S6B0NX0000")
     assert machine.wipes() == 1

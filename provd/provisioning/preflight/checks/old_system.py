@@ -61,6 +61,8 @@ def _unread(facts: RebuildFacts) -> Loss:
         )
     if isinstance(facts.survey, NoAnswer):
         advice = "Run `provd cluster check`, and check again."
+    elif facts.choices.new_cluster:  # The creation of a cluster has no override.
+        advice = f"Copy what you need, and erase it first: `provd host erase {facts.host.hostname}`."
     elif facts.lookup.survey is None and facts.product is Product.PVE:
         advice = f"To let provd read it, run `provd cluster connect` with its address. {ERASE_ANYWAY}"
     else:

@@ -40,9 +40,15 @@ async def test_an_update_promises_no_restart_only_if_none_can_follow(packages, r
     ],
 )
 def test_a_replacement_advises_no_restore_that_was_asked_for(asked, restorable, backup, said):
-    guest = {"vmid": 101, "name": "web", "message": "Its fate.", "restorable": restorable, "backup": backup}
+    guest = {
+        "vmid": 101,
+        "label": "VM 101 (web)",
+        "message": "Its fate.",
+        "restorable": restorable,
+        "backup": backup,
+    }
     plan = _plan({"cards": [], "new_disks": {}, "guests": [guest]}, {"restore_guests": (asked,)})
-    assert plan["Guests"] == [f"guest 101 (web): Its fate.{said}"]
+    assert plan["Guests"] == [f"VM 101 (web): Its fate.{said}"]
 
 
 @pytest.mark.parametrize(

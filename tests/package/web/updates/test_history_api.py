@@ -228,7 +228,7 @@ async def test_the_commands_show_the_result(parts, nursery, monkeypatch):
     assert f"pve2 (operation 4): {SAID}" in (await run(history)).output
     assert (await run(history, "--package", "libold")).output.count("removed 2.0") == 2
     assert "/etc/issue: kept your version" in (await run(show, "4")).output
-    monkeypatch.setattr("provd.cli.wait.wait", lambda _, ended: ended)
+    monkeypatch.setattr("provd.cli.wait.wait", lambda client, ended, output: ended)
     failed = await view(parts, "/api/operations/2")
     waited = await run(click.Command("update", callback=partial(finish, client, failed, True, "text")))
     assert waited.exit_code == 1
