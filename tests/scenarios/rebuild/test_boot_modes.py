@@ -13,7 +13,7 @@ from support.daemon.world import World
 async def install(world: World, machine: Machine) -> list[str]:
     """Returns the events until the installer is done."""
     await world.start()
-    operation = await world.rebuild(await world.register(machine, options={"cluster": "none"}))
+    operation = await world.rebuild(await world.register_with_disk(machine, cluster="none"))
     world.power_on(machine)
     await world.reported(operation, Event.HOST_INSTALL_REPORTED)
     assert machine.wipes() == 1

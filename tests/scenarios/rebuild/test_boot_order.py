@@ -11,7 +11,7 @@ async def test_what_was_first_is_first_after_a_rebuild(world, first, no_live_dri
     machine = world.machine()
     machine.faults.no_live_driver = no_live_driver
     machine.boot_order.put_first(first)
-    operation = await world.rebuild(await world.register(machine, options={"cluster": "none"}))
+    operation = await world.rebuild(await world.register_with_disk(machine, cluster="none"))
     world.power_on(machine)
     assert (await world.until_over(operation))["outcome"] == "done"
     assert machine.boot_order.first == first

@@ -56,7 +56,7 @@ async def test_cancel_withdraws_the_answer_file(world: World) -> None:
     world.use_installer_url()
     await world.start()
     machine = world.machine()
-    host = await world.register(machine)
+    host = await world.register_with_disk(machine)
     operation = await world.rebuild(host)
     world.power_on(machine)
     await world.hold_at(machine, host, State.PXE_BOOTED)

@@ -124,12 +124,14 @@ async def boot_newer_installer(lab):
 
 async def select_unread_disk(lab):
     """The next boot has no live system, so provd cannot read the disk, and asks."""
-    world = lab.world
-    await world.power_off(lab.machine)
-    world.power_on(lab.machine)
-    await world.reported({"id": 1}, Event.DISKS_UNDECIDED)
-    serial = lab.machine.hardware.disks[0].serial
-    await world.call("POST", "/api/operations/1/system-disks", {"hostname": "nuc1", "disks": [serial]})
+    request = {"hostname": "nuc1", "disks": [lab.machine.hardware.disks[0].serial]}
+
+    async def answer():
+        await lab.world.reported({"id": 1}, Event.DISKS_UNDECIDED)
+        await lab.world.call("POST", "/api/operations/1/system-disks", request)
+
+    lab.world.nursery.start_soon(answer)
+    await trio.lowlevel.checkpoint()
 
 
 async def add_nomodeset(lab):

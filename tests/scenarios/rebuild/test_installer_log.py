@@ -12,7 +12,9 @@ async def test_a_failed_installation_fails_the_rebuild(world: World, direct_boot
     machine = world.machine()
     machine.faults.no_live_driver = direct_boot
     machine.faults.write_error = True
-    _, over = await world.whole_rebuild(machine)
+    operation = await world.rebuild(await world.register_with_disk(machine))
+    world.power_on(machine)
+    over = await world.until_over(operation)
     assert over["outcome"] == "failed"
     assert "unable to partition harddisk" in over["cause"]
     assert Event.INSTALLER_PROGRESS in await world.events(over)

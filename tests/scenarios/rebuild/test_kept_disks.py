@@ -101,9 +101,9 @@ async def test_asks_if_the_installer_finds_a_disk_that_the_live_system_has_misse
     await world.start()
     missed = Disk(name=name, size=1 << 36, serial="MISSED01", model="Lab SSD", live_driver=False)
     machine = world.machine(disks=(missed, Disk(name="sda", size=1 << 42, serial="TANK0001", model="HDD")))
-    write_data(machine, "sda", Kind.ZFS, "tank")
+    write_data(machine, "sda", Kind.EXT4, "photos")
     operation, view = await asked(world, machine, disks=["system disk"])
-    assert all(word in view["question"] for word in ("MISSED01", "erase", "ZFS pool tank"))
+    assert all(word in view["question"] for word in ("MISSED01", "erase", "ext4 photos"))
     if name == "mmcblk0":
         await select(world, operation, "MISSED01", expect=422)
         return
@@ -153,7 +153,11 @@ async def test_the_question_names_the_guests_that_have_stayed(tmp_path):
                 Guest(vmid=100, node="pve3", status="stopped", config={"scsi0": "tank:vm-100-disk-0"})
             )
         await world.call("POST", "/api/cluster")
-        body = {"force": "pve3", "force_only": ["boot", "disks"], "disks": ["S6B0NX0001", "S6B0NX0003"]}
+        body = {
+            "force": "pve3",
+            "force_only": ["boot", "disks", "data"],
+            "disks": ["S6B0NX0001", "S6B0NX0003"],
+        }
         operation = await world.call("POST", f"/api/hosts/{host['id']}/rebuild", body, expect=202)
         await world.reported(operation, Event.DISKS_UNDECIDED)
         assert "they hold of VM 100" in (await answer(world, operation, "--erase-too", THIRD)).err

@@ -288,7 +288,8 @@ async def open_target(world: World, anybody: httpx.AsyncClient) -> Target:
     await world.start()
     tokens = []
     for mac in (IDLE, DONE_WITH, BUSY):
-        host = await world.call("POST", "/api/hosts", {"mac": mac, "server_type": "nuc"}, expect=201)
+        definition = {"mac": mac, "server_type": "nuc", "options": {"disks": ["S6B0NX0000"]}}
+        host = await world.call("POST", "/api/hosts", definition, expect=201)
         if mac == IDLE:
             continue
         operation = await world.rebuild(host)
@@ -300,7 +301,8 @@ async def open_target(world: World, anybody: httpx.AsyncClient) -> Target:
         if mac == DONE_WITH:
             await world.call("POST", f"/api/operations/{operation['id']}/cancel")
     dead, live = tokens
-    link = re.search(r"/sign-in\?token=(\S+)", world.log.read_text())
+    printed = await provd("sign-in", config=world.lab.configuration)
+    link = re.search(r"/sign-in\?token=(\S+)", printed.out)
     assert link is not None
     signed_in = await anybody.post("/sign-in", data={"token": link[1]})
     assert signed_in.status_code == 303
@@ -464,7 +466,8 @@ async def test_hardware_names_are_escaped(world: World) -> None:
     assert host["state"] == "ready", await world.messages(over)
     assert over["outcome"] == "done", await world.messages(over)
     assert machine.wipes() == 1
-    link = re.search(r"/sign-in\?token=(\S+)", world.log.read_text())
+    printed = await provd("sign-in", config=world.lab.configuration)
+    link = re.search(r"/sign-in\?token=(\S+)", printed.out)
     assert link is not None
     async with open_client(world) as browser:
         await browser.post("/sign-in", data={"token": link[1]})

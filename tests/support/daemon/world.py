@@ -269,6 +269,10 @@ class World:
         body = {"mac": machine.mac, "server_type": "nuc", "serial": machine.serial, **more}
         return await self.call("POST", "/api/hosts", body, expect=201)
 
+    async def register_with_disk(self, machine: Machine, **options: object) -> Json:
+        """Register the machine with the serial number of its first disk, which provd then erases unread."""
+        return await self.register(machine, options={"disks": [machine.hardware.disks[0].serial], **options})
+
     async def request_script(self, mac: str) -> httpx.Response:
         """Request the boot script like iPXE, without signing in."""
         # Without `verify`, for the same reason as in `open_world`.
