@@ -64,7 +64,8 @@ def ask_root_password(
     if not password["can_keep"] or options["keep_root_password"] is not None:
         return {}
     question = f"Keep the root password of {report['hostname']}?"
-    return {"keep_root_password": click.confirm(question, default=password["is_kept"], err=True)}
+    keeps = click.confirm(question, default=password["is_kept"], err=True)
+    return {} if keeps == password["is_kept"] else {"keep_root_password": keeps}
 
 
 def root_password(report: views.PreflightView | views.ReplacementView) -> dict[str, list[str]]:

@@ -48,10 +48,18 @@ def begin_config_backup(change: Change, host: Host, operation: Operation, option
         config_backup.set_facts(db, pinned.id, evolve(pinned.facts, membership=entry))
 
 
-def choose_restore(change: Change, host: Host, restore: Restore, *, keep_root_password: bool) -> None:
+def choose_restore(
+    change: Change, host: Host, restore: Restore, *, keep_root_password: bool, is_password_chosen: bool
+) -> None:
     """Store in the pinned configuration backup what to restore, so that a retry or a repair knows it."""
     if (pinned := config_backup.pinned(change.db, host.id)) is not None:
-        facts = evolve(pinned.facts, restore=restore, keep_root_password=keep_root_password, revival=None)
+        facts = evolve(
+            pinned.facts,
+            restore=restore,
+            keep_root_password=keep_root_password,
+            is_password_chosen=is_password_chosen,
+            revival=None,
+        )
         config_backup.set_facts(change.db, pinned.id, facts)
 
 

@@ -76,8 +76,9 @@ class NodeFacts:
     ceph: CephServices = CephServices()
     restore: Restore = Restore.ESSENTIALS
     """How much of the configuration backup the operator wants back."""
-    keep_root_password: bool | None = None
-    """Whether root gets its old password back. None: no operation has decided that."""
+    keep_root_password: bool = False
+    is_password_chosen: bool = False
+    """Whether the owner has chosen `keep_root_password`, so that another attempt keeps it."""
     guests: tuple[int, ...] = ()
     cards: dict[str, str] | None = None
     """On other hardware: the MAC address of the NIC that takes each old name."""

@@ -13,7 +13,7 @@ _DATA = {CEPH.kind, GUEST_VOLUMES.kind, DATA_FILES, "VMFS", "VMFS_volume_member"
 _SYSTEM_POOLS = {"boot-pool", "freenas-boot", "bpool", "zroot", "pfSense"}
 """Those of TrueNAS, Ubuntu, FreeBSD, OPNsense and pfSense."""
 _SYSTEM_GROUPS = {"pve", "pbs", "pdm"}
-_CONTAINERS = {LVM, LUKS, "linux_raid_member", "bcache"}
+_CONTAINERS = {LVM, LUKS, "bcache"}
 """What holds an operating system if the disk can boot, and data otherwise."""
 _BOOT_FILE_SYSTEMS = {"vfat", "ext2", "ext3", "ext4", "xfs"}
 
@@ -22,11 +22,16 @@ def owner_data(disk: Disk) -> tuple[Content, ...]:
     """Return the guest volumes, data pools and OSDs on a disk, or `UNREAD` if its contents are unknown."""
     if disk.contents is None:
         return (UNREAD,)
-    can_boot = any(item.kind in _BOOT_FILE_SYSTEMS for item in disk.contents)
+    kinds = {item.kind for item in disk.contents}
+    can_boot = bool(kinds & _BOOT_FILE_SYSTEMS)
 
     def is_data(item: Content) -> bool:
         if item.kind == ZFS:
             return item.label not in _SYSTEM_POOLS
+        if item.kind == "linux_raid_member":
+            return "vfat" not in kinds
+        if item.kind in ("xfs", "btrfs"):  # Unlike ext4, they do not say where they were mounted.
+            return kinds == {item.kind}
         if item.kind in _CONTAINERS:
             return not can_boot and item.label.partition("-OLD-")[0] not in _SYSTEM_GROUPS
         return item.kind in _DATA

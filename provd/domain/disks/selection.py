@@ -149,7 +149,7 @@ class DiskSelection:
         if self.accepted is None or self.by_operator:
             return
         for disk, shown in zip(targets, self.chosen or targets, strict=True):
-            was_read = bool(self.chosen) and shown.contents is not None
+            was_read = bool(self.chosen) and (shown.contents is not None or shown.system)
             if _is_among(disk, self.stable_names) and not was_read:
                 continue
             held = owner_data(shown if disk.contents is None else disk)

@@ -85,7 +85,7 @@ class Updates:
     packages: tuple[Package, ...] = ()
     """What `apt-get dist-upgrade` would install, upgrade or remove."""
     removed_manual: tuple[str, ...] = ()
-    """The removed packages that are marked as installed manually, and are not from Proxmox."""
+    """The removed packages that are marked as installed manually, and are no part of Proxmox VE."""
     digest: str = ""
     """The digest of that plan. The node installs no other."""
     held_back: int = 0

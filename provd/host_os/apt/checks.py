@@ -40,7 +40,7 @@ PACKAGES = "/usr"
 CACHE = "/var/cache/apt/archives"
 BOOT = "/boot"
 REPOSITORIES = "In Proxmox VE, select the node, then Updates → Repositories."
-_VERSIONED = re.compile(r"lib.*[0-9].*|(proxmox|pve|linux)-(kernel|headers|image)-.*")
+_VERSIONED = re.compile(r"lib.*[0-9][a-z]*|(proxmox|pve|linux)-(kernel|headers|image)-.*")
 """Matches libraries and kernels, whose next release has another name. They are often marked as manual."""
 _NO_NETWORK = re.compile(r"resolv(e|ing) '|(not|unable to) connect|initiate the connection|timed out", re.I)
 """How apt says that it has not reached a server."""

@@ -19,8 +19,12 @@ fi
 if said="$(planned -q -s dist-upgrade 2>&1)"; then
     say plan '^(Inst|Remv) | not upgraded\.$'
     printf '%s\n' "$said" | sed -n 's/^Remv \([^ :]*\).*/\1/p' | while read -r name; do
-        has_line "$name" apt/extended_states '^Auto-Installed: 1' ||
-            has_line "$name" dpkg/status '^Maintainer: .*@proxmox\.com' || echo "removed_manual $name"
+        ! has_line "$name" apt/extended_states '^Auto-Installed: 1' || continue
+        case "$name" in
+            proxmox-backup-server | proxmox-datacenter-manager | proxmox-mailgateway* | corosync-q* | ceph) ;;
+            *) ! has_line "$name" dpkg/status '^Maintainer: .*@proxmox\.com' || continue ;;
+        esac
+        echo "removed_manual $name"
     done
     echo "digest $(printf '%s\n' "$said" | digest)"
     # An empty plan has no sizes.

@@ -279,17 +279,21 @@ def _classify_volume(plan: RestorePlan, place: str, name: str) -> DiskItem | Non
 
     `place` is its directory, dataset or volume group.
     """
-    if (volume := _VOLUME.search(name)) is None:
-        return None
     places = {"local": mounts.LOCAL} | {
         key: location.strip("/") for key, location in plan.old.rows("provd/storage-places", 2)
     }
-    for used in plan.old.lines("provd/guest-volumes"):
+    in_use = [
+        used for used in plan.old.lines("provd/guest-volumes") if places.get(used.partition(":")[0]) == place
+    ]
+    # In a directory, the file of a disk can have any name.
+    if any(name == f"{place}/images/{used.partition(':')[2]}" for used in in_use):
+        return DiskItem(GUEST_DISKS, Coverage.BACK)
+    if (volume := _VOLUME.search(name)) is None:
+        return None
+    for used in in_use:
         # The name of a snapshot follows that of its logical volume.
         names = (re.escape(hit[0]) for hit in _VOLUME.finditer(used))
-        if places.get(used.partition(":")[0]) == place and any(
-            re.match(rf"{prefix}(_|$)", volume[0]) for prefix in names
-        ):
+        if any(re.match(rf"{prefix}(_|$)", volume[0]) for prefix in names):
             return DiskItem(GUEST_DISKS, Coverage.BACK)
     return _REPLICA if volume[1] in plan.old.names("replicas") else _UNUSED
 
@@ -328,7 +332,11 @@ def volumes(plan: RestorePlan) -> Iterator[tuple[str, DiskItem]]:
             title = "ZFS volumes"
         else:
             title = "ZFS datasets that are not mounted"
-        other = DiskItem(title, Coverage.LOST, is_renewable=is_mounted == "yes")
+        other = DiskItem(
+            title,
+            Coverage.LOST,
+            is_renewable=is_mounted == "yes" or (kind == "volume" and name.endswith("/swap")),
+        )
         if _INSTALLER_DATASETS.fullmatch(name):
             item = own
         else:

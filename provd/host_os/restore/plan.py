@@ -65,6 +65,8 @@ class RestorePlan:
     """Whether `old` is from a configuration backup, whose files the owner can download."""
     keep_root_password: bool = False
     """Whether the owner wants the old root password. See `keeps_root_password`."""
+    is_password_chosen: bool = False
+    """Whether the owner has said so. Otherwise it is the default."""
 
     @property
     def can_keep_root_password(self) -> bool:

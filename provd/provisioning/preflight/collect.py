@@ -30,7 +30,6 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.host_os.profile.apply import HostProfiles
 from provd.provisioning.preflight.address_conflicts import AddressConflicts
-from provd.provisioning.preflight.checks.old_system import has_unread_system
 from provd.provisioning.preflight.fact_groups import (
     AddressFacts,
     ExternalInstaller,
@@ -208,7 +207,8 @@ class Preflight:
         A node that is offline counts only if it has the host's MAC address.
         """
         node = facts.cluster_node
-        if node is None or not (node.online or (reads_offline_node and has_unread_system(facts))):
+        is_disabled = facts.old_system.awaits_old_system
+        if node is None or not (node.online or (reads_offline_node and not is_disabled)):
             return None
         machine = await self._machine_of(node.name)
         return machine if node.online or (machine and machine.identity.has(facts.host.mac)) else None
@@ -261,6 +261,16 @@ class Preflight:
         return evolve(
             facts, install_facts=await self.install_facts.read(host, facts.cluster, image, password)
         )
+
+    async def count_backups(self, facts: RebuildFacts, password: Secret | None) -> int | NoAnswer:
+        """Count the backups of guests on the system disk of a running node, or return why that failed."""
+        name = facts.cluster_node.name if facts.cluster_node is not None else facts.name
+        if not facts.credentials.ssh_key:
+            return await self._reader.backups(name, password)
+        machine = await self._machine_of(name)
+        if machine is None or machine.unread:
+            return NoAnswer(machine.unread if machine is not None else "it does not answer over SSH")
+        return machine.backups
 
     def _basic_facts(
         self,
@@ -330,7 +340,7 @@ class Preflight:
             old_system=OldSystemFacts(
                 awaits_old_system=unfinished_steps.RETURN_OLD_SYSTEM in unfinished_steps.steps(db, host_id),
                 has_only_failed_installations=operations.has_only_failed_installations(db, host_id),
-                may_have_been_used=installed_systems.may_have_been_used(db, host),
+                may_have_been_used=installed_systems.may_have_been_used(db, host, now()),
             ),
             pxe=PxeFacts(
                 network_confirmed=self._config.network_confirmed,

@@ -100,6 +100,10 @@ class Restoration:
         return self.plan is not None and self.plan.keeps_root_password
 
     @property
+    def is_password_chosen(self) -> bool:
+        return self.plan is not None and self.plan.is_password_chosen
+
+    @property
     def newest(self) -> SystemFiles | None:
         """Return the newest known settings of the old system: the running ones, else those of a backup."""
         return self.present or (self.plan.old if self.plan is not None else self.last_saved)

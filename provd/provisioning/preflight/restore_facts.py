@@ -102,11 +102,12 @@ def with_root_password(
 
     Without either, root keeps a password that provd has not installed.
     """
-    if wanted is None and earlier is not None and earlier.facts.restore is not Restore.CLEAN:
+    if wanted is None and earlier is not None and earlier.facts.is_password_chosen:
         wanted = earlier.facts.keep_root_password
-    if wanted is None:
-        wanted = not installed_systems.has_installed_root_hash(db, accounts.root_hash(plan.old))
-    return evolve(plan, keep_root_password=wanted)
+    if wanted is not None:
+        return evolve(plan, keep_root_password=wanted, is_password_chosen=True)
+    is_installed = installed_systems.has_installed_root_hash(db, accounts.root_hash(plan.old))
+    return evolve(plan, keep_root_password=not is_installed)
 
 
 @frozen(eq=False)
@@ -156,7 +157,9 @@ class RestorationReader:
         if found.present is not None:
             facts = self._with_installer_settings(facts, found.present)
             if saved is not None:
-                saved = _with_present_data(saved, found.present)
+                saved = self.old_system.with_newer_password(
+                    _with_present_data(saved, found.present), found.present
+                )
         is_unlisted = isinstance(facts.survey, Survey) and facts.cluster_node is None
         if is_unlisted and saved is None and restore is not Restore.CLEAN:
             latest = self.old_system.store.read(lambda db: config_backup.latest(db, facts.host.id))
@@ -182,7 +185,8 @@ class RestorationReader:
                 since = f"all changes since {pinned.taken_at:%Y-%m-%d %H:%M} UTC"
                 preview.lost.append(
                     PreviewItem(
-                        f"{since}: provd restores those settings until the host has no unfinished steps"
+                        f"{since}: provd restores those settings until the host has no unfinished steps, and "
+                        "keeps today's in a configuration backup"
                     )
                 )
             entry = facts.cluster_node or (pinned.facts.membership if pinned else None)

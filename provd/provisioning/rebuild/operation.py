@@ -60,7 +60,13 @@ def _start(
         change.note(NewActivity(event=Event.REBUILD_PREPARES, message=message, host_id=host.id))
     elif options.manual_install is None:
         boot_steps.offer_installer(services, change, host, operation)
-    save_config.choose_restore(change, host, options.restore, keep_root_password=options.keep_root_password)
+    save_config.choose_restore(
+        change,
+        host,
+        options.restore,
+        keep_root_password=options.keep_root_password,
+        is_password_chosen=options.is_password_chosen,
+    )
 
 
 def prepare_installation(
@@ -165,7 +171,7 @@ def _complete(services: Services, change: Change, host: Host, operation: Operati
 def _note_root_password(change: Change, host: Host, operation: Operation) -> None:
     """Log which password root has on the new system."""
     backup = config_backup.pinned(change.db, host.id)
-    is_kept = backup is not None and bool(backup.facts.keep_root_password)
+    is_kept = backup is not None and backup.facts.keep_root_password
     if is_kept and restore.FILES.name in unfinished_steps.steps(change.db, host.id):
         message = "root may have the password that is set in provd for new hosts until its files are restored"
     else:

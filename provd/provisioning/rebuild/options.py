@@ -46,6 +46,7 @@ class RebuildOptions(OperationOptions):
     trust_first_machine: bool = False
     """Whether the machine that gets the answer file joins without a confirmation."""
     keep_root_password: bool = False
+    is_password_chosen: bool = False
 
     @property
     def starts_servers(self) -> bool | None:

@@ -228,6 +228,7 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: RebuildF
         first_network=facts.first_network,
         restore=facts.restoration.restore,
         keep_root_password=facts.restoration.keeps_root_password,
+        is_password_chosen=facts.restoration.is_password_chosen,
         accepted_boot_doubts=accepted_boot_doubts(facts),
         overridden=report.blockers,
         qdevice=has_qdevice(facts),

@@ -59,6 +59,7 @@ def _start(
         membership=entry,
         restore=options.restore,
         keep_root_password=options.keep_root_password,
+        is_password_chosen=options.is_password_chosen,
         revival=replacement.revival,
     )
     config_backup.set_facts(db, own, facts)

@@ -115,6 +115,7 @@ def options_of(
         first_network=facts.newcomer.first_network,
         restore=facts.newcomer.restoration.restore,
         keep_root_password=facts.newcomer.restoration.keeps_root_password,
+        is_password_chosen=facts.newcomer.restoration.is_password_chosen,
         overridden=report.blockers,
         safeguards=Safeguards(ceph=bool(facts.ceph.release)),
         replacement=Replacement(

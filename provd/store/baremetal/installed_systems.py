@@ -1,38 +1,76 @@
 """What provd knows about the systems that it has installed."""
 
+from datetime import datetime, timedelta
 from hashlib import sha256
 
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
+from provd.domain.operations import Kind
 from provd.store import operations
-from provd.store.database import Db
+from provd.store.database import Db, timestamp
+
+UNUSED_FOR = timedelta(days=1)
+"""How long a system that was installed, but not set up, counts as unused."""
 
 
-def may_have_been_used(db: Db, host: Host) -> bool | None:
-    """Whether the host's present system was ever ready or in a cluster, so that it may hold data.
+def may_have_been_used(db: Db, host: Host, at: datetime) -> bool | None:
+    """Whether the host's present system may hold data at the time `at`.
 
-    False: an installation has not finished. None: provd knows no system of the host.
+    False: its installation has not finished, and nobody had time to use it. None: provd knows no system.
     """
+    if host.state is State.READY:
+        return True
     last = db.execute(
-        """SELECT after, operation_id FROM activity
+        """SELECT id, after, operation_id FROM activity
             WHERE host_id = ? AND before IS NOT after
-              AND (after IN ('installing', 'registered', 'ready')
+              AND (after IN ('installing', 'ready')
                    OR (after = 'first_boot' AND before IN ('registered', 'ready')))
             ORDER BY id DESC LIMIT 1""",
         (host.id,),
     ).fetchone()
-    if host.state is State.REGISTERED or (last is not None and last["after"] == State.REGISTERED):
+    if last is None:  # No installation has begun, or the log is pruned.
+        is_new = host.state is State.REGISTERED or operations.has_only_failed_installations(db, host.id)
+        is_used = not is_new or _was_node(db, host)
+    else:
+        is_used = last["after"] == State.READY or _has_run(
+            db, host, last["id"], last["operation_id"] or 0, at
+        )
+    if _is_erased(db, host, last["id"] if last is not None else 0) or (last is None and not is_used):
         return None
-    if host.state is State.READY or (last is not None and last["after"] == State.READY):
-        return True
-    if last is None:  # The log is pruned, or no installation has begun.
-        return None if operations.has_only_failed_installations(db, host.id) else True
-    joined = db.execute(
-        """SELECT 1 FROM steps JOIN operations ON id = operation_id
-            WHERE host_id = ? AND id >= ? AND name = 'join' AND steps.outcome = 'done'""",
-        (host.id, last["operation_id"] or 0),
+    return is_used
+
+
+def _was_node(db: Db, host: Host) -> bool:
+    """Whether provd has read or watched the host as a node, which the cluster may have removed since."""
+    found = db.execute(
+        """SELECT 1 FROM snapshots WHERE host_id = ?1
+           UNION ALL SELECT 1 FROM activity WHERE host_id = ?1 AND event LIKE 'node.%'""",
+        (host.id,),
     )
-    return joined.fetchone() is not None
+    return host.layout is not None or found.fetchone() is not None
+
+
+def _has_run(db: Db, host: Host, line: int, operation_id: int, at: datetime) -> bool:
+    """Whether the system whose installation began at that line of the log has joined, or has run for long."""
+    found = db.execute(
+        """SELECT 1 FROM steps JOIN operations ON id = operation_id
+            WHERE host_id = ?1 AND id >= ?2 AND name = 'join' AND steps.outcome = 'done'
+           UNION ALL
+           SELECT 1 FROM activity
+            WHERE host_id = ?1 AND id >= ?3 AND after IN ('installed', 'first_boot') AND at < ?4""",
+        (host.id, operation_id, line, timestamp(at - UNUSED_FOR)),
+    )
+    return found.fetchone() is not None
+
+
+def _is_erased(db: Db, host: Host, line: int) -> bool:
+    """Whether an erasure of the host's disks has succeeded after that line of the log."""
+    found = db.execute(
+        """SELECT 1 FROM operations JOIN activity ON operation_id = operations.id
+            WHERE operations.host_id = ? AND activity.id > ? AND kind = ? AND outcome = 'done'""",
+        (host.id, line, Kind.WIPE),
+    )
+    return found.fetchone() is not None
 
 
 def note_root_hash(db: Db, password_hash: str) -> None:

@@ -1,17 +1,24 @@
 """What a rebuild does with an empty request: it keeps all that it can, and refuses to lose the rest."""
 
 import re
+from datetime import timedelta
 
 import pytest
+import trio
 
 from deploy.lab.cluster.node import shadow
+from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.data_disks import Kind, read_data, write_data
 from provd.domain.activity import Event
 from provd.domain.lifecycle import State
 from provd.host_os.config_backup.archives import Archives
+from provd.store import hosts
+from provd.store.baremetal.installed_systems import may_have_been_used
+from provd.store.database import now
 from provd.store.host_os.archives import has_any
+from scenarios.steps import faults
 from support.daemon.command import provd
-from support.daemon.world import open_world
+from support.daemon.world import open_world, patch_daemons
 
 pytestmark = pytest.mark.simulated
 
@@ -162,3 +169,76 @@ async def test_a_first_installation_waits_at_a_data_pool(world):
     await world.reported(operation, Event.DISKS_UNDECIDED, "ZFS pool tank")
 
     assert read_data(machine, "nvme0n1") == data
+
+
+async def test_a_node_that_was_removed_from_its_cluster_is_not_erased_unread(tmp_path):
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
+        machine, host = await running_node(world)
+        await world.call("POST", f"/api/hosts/{host['id']}/snapshots")
+        await world.power_off(machine)
+        pvecm = world.cluster.machine_root("pve1") / "usr/local/bin/pvecm"
+        await trio.run_process([pvecm, "delnode", "pve3"], capture_stdout=True)
+
+        assert "system" in await refusal(world, host)
+
+
+async def test_a_backup_that_is_written_during_the_rebuild_stops_it(tmp_path):
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
+        machine, host = await running_node(world)
+        with world.cluster.edit() as state:
+            state.guests += [Guest(vmid=100, node="pve3"), Guest(vmid=101, node="pve3")]
+        operation = await world.rebuild(host, drain=True)
+        await world.reported(operation, Event.SETTINGS_SAVED)
+        put(machine, backup := "var/lib/vz/dump/vzdump-qemu-100-2026_01_01-00_00_00.vma.zst")
+
+        over = await world.until_over(operation)
+
+        assert (over["outcome"], (machine.root / backup).exists()) == ("failed", True)
+        assert "1 backup in /var/lib/vz/dump" in over["cause"]
+        assert world.node_states()["pve3"]
+
+
+async def test_a_system_that_was_not_set_up_counts_as_unused_for_a_day(world):
+    machine = world.machine()
+    await world.start()
+    host = await world.register(machine, options={"cluster": "none"})
+    operation = await world.rebuild(host)
+    world.power_on(machine)
+    await world.hold_at(machine, host, State.FIRST_BOOT)
+    world.release()
+    await world.call("POST", f"/api/operations/{operation['id']}/cancel")
+
+    def is_used_after(hours):
+        at = now() + timedelta(hours=hours)
+        return world.daemon.parts.store.read(lambda db: may_have_been_used(db, hosts.get(db, host["id"]), at))
+
+    assert (is_used_after(23), is_used_after(25)) == (False, True)
+
+
+async def test_a_password_that_was_set_after_a_failed_attempt_is_kept(tmp_path, monkeypatch):
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
+        patch_daemons(monkeypatch, faults.install, tmp_path)
+        machine, host = await running_node(world)
+        (tmp_path / "restore_services").write_text("fail before")
+        await world.until_over(await world.rebuild(host))
+        assert world.rows("SELECT count(*) FROM snapshots WHERE pinned") == [(1,)]
+        shadow.write(machine.root, shadow.hashed("set by the owner"))
+        own = root_hash(machine)
+
+        assert (await world.until_over(await world.rebuild(host)))["outcome"] == "done"
+
+        assert root_hash(machine) == own
+
+
+async def test_without_an_ssh_key_root_keeps_its_password(tmp_path):
+    async with open_world(tmp_path / "lab", nodes=2) as world:
+        machine, host = await running_node(world)
+        own = root_hash(machine)
+        operation = await world.rebuild(host)
+        await world.until(host, "pxe_ready")
+        await world.power_off(machine)
+        world.power_on(machine)
+
+        assert (await world.until_over(operation))["outcome"] == "done"
+
+        assert root_hash(machine) == own

@@ -142,7 +142,7 @@ case "$1" in running | sizes)
     zfs_fact datasets zfs list -H -p -t filesystem,volume -o name,type,usedbydataset,usedbysnapshots,mounted
     must volumes lvs --noheadings --units b --nosuffix -o vg_name,lv_name,lv_size
     cat etc/pve/local/qemu-server/*.conf etc/pve/local/lxc/*.conf | grep -v '^#' |
-        grep -oE '[A-Za-z][A-Za-z0-9._-]*:[^, ]*(vm|base|subvol|basevol)-[0-9]+-[^, ]+' >"$d/guest-volumes"
+        grep -oE '[A-Za-z][A-Za-z0-9._-]*:([^, ]*(vm|base|subvol|basevol)-[0-9]+-|[0-9]+/)[^, ]+' >"$d/guest-volumes"
     awk '/^[a-z]+:/ { id = $2; key = /^zfspool:/ ? "pool" : /^lvm/ ? "vgname" : /^(dir|btrfs):/ ? "path" : "" }
         key != "" && $1 == key { print id, $2 }' etc/pve/storage.cfg >"$d/storage-places"
     awk -v node="$host" '$1 == "local:" { sub(/-.*/, "", $2); guest = $2 } $1 == "target" && $2 == node { print guest }' \

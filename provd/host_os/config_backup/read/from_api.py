@@ -9,9 +9,12 @@ from provd.domain.provisioning.layout import Layout
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore import interfaces
+from provd.host_os.restore.accounts import SHADOW
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import unexpected
+from provd.proxmox.api.root_shell import read_as_root
 from provd.proxmox.read.node.nics import parse_ip_address
+from provd.proxmox.ssh.shell import shell
 
 # Files have comments that look like the heading of a command, so only known commands end a file.
 _HEADING = re.compile(
@@ -32,6 +35,15 @@ async def read_report(api: ApiClient, node: str) -> SystemFiles:
     path = f"/nodes/{quote(node, safe='')}"
     report, dns, time = [await api.get(f"{path}/{part}") for part in ("report", "dns", "time")]
     return parse(report, dns, time, f"{api.name}{path}")
+
+
+async def with_root_hash(api: ApiClient, node: str, system: SystemFiles) -> SystemFiles:
+    """Return `system` with root's line of /etc/shadow, which only the node's shell shows.
+
+    Raises `ClusterFailed`.
+    """
+    done = await read_as_root(api, shell('grep ^root: "${PROVD_ROOT:-}/etc/shadow"'), node=node)
+    return SystemFiles({**system.entries, SHADOW: Entry.of(done.stdout)}) if done.stdout else system
 
 
 def layout(system: SystemFiles, hostname: str, known: Layout) -> Layout:

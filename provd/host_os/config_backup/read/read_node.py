@@ -13,16 +13,18 @@ from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.archives import Archives
 from provd.host_os.config_backup.etc_pve.save import own_part
 from provd.host_os.config_backup.read.collect import Detail, read_settings
-from provd.host_os.config_backup.read.from_api import read_report
+from provd.host_os.config_backup.read.from_api import read_report, with_root_hash
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.current_settings import Present, read_current_settings
-from provd.host_os.restore import network
+from provd.host_os.restore import accounts, network
 from provd.host_os.restore.plan import RestorePlan
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.context import OperationContext
+from provd.store.baremetal import installed_systems
 from provd.store.cluster import created_cluster
 from provd.store.database import Store
 
@@ -75,9 +77,25 @@ class SystemReader:
         The caller sets the deadline. Raises `ClusterFailed`, `SshFailed` and `ProfileFailed`.
         """
         if self.admin.key is None:
-            return await read_report(await self.connection.api_client(password), node)
+            api = await self.connection.api_client(password)
+            system = await read_report(api, node)
+            return (
+                await with_root_hash(api, node, system)
+                if api.is_root and detail is not Detail.FILES
+                else system
+            )
         async with self.admin.open_node(node) as session:
             return await read_settings(session.run, detail)
+
+    def with_newer_password(self, saved: SystemFiles, newer: SystemFiles) -> SystemFiles:
+        """Return the `saved` system with the root password of a `newer` one, unless provd installed that."""
+        password_hash = accounts.root_hash(newer)
+        if not password_hash or self.store.read(
+            lambda db: installed_systems.has_installed_root_hash(db, password_hash)
+        ):
+            return saved
+        text = accounts.with_root_password(newer, saved.lines(accounts.SHADOW))
+        return SystemFiles({**saved.entries, accounts.SHADOW: Entry.of(text)})
 
     def plan(
         self, host: Host, old: SystemFiles, restore: Restore, archive_room: int | None = None

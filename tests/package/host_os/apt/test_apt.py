@@ -131,18 +131,16 @@ async def test_refuses_a_dangerous_plan(node, changes, growth, refused):
 
 @pytest.mark.parametrize("choice", [0, 1])
 async def test_keeps_a_package_that_the_owner_has_installed(node, choice):
-    node.put(
-        "var/lib/dpkg/status", "Package: pve-old\nMaintainer: Proxmox Support Team <support@proxmox.com>\n\n"
-    )
+    paragraph = "Package: {}\nMaintainer: Proxmox Support Team <support@proxmox.com>\n\n"
+    node.put("var/lib/dpkg/status", "".join(map(paragraph.format, ("pve-old", "proxmox-backup-server"))))
     node.put("var/lib/apt/extended_states", "Package: helper\nArchitecture: amd64\nAuto-Installed: 1\n\n")
-    removed = ("sanoid", "libpam-yubico", "pve-old", "helper", "libzfs4linux", "linux-image-6.1.0-9-amd64")
+    own = ("sanoid", "libapache2-mod-php", "proxmox-backup-server")
+    removed = (*own, "pve-old", "helper", "libzfs4linux", "linux-image-6.1.0-9-amd64")
     offer_updates(node.root, [*TOOLS, *((name, "1", "") for name in removed)])
 
     [check] = [check for check in check_updates("pve1", await read(node)) if check.blocks]
 
-    assert (
-        check.message == "The update would remove sanoid, libpam-yubico from pve1, which you have installed."
-    )
+    assert check.message == f"The update would remove {', '.join(own)} from pve1, which you have installed."
     node.program("apt-mark", packages.APT_MARK)
     await node.run(check.advice.split("`")[1::2][choice])
     assert blockers(await read(node)) == {}

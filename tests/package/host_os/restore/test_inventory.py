@@ -72,6 +72,12 @@ async def test_only_the_owners_data_without_a_copy_blocks(old, path, blocks):
     assert any(item.blocks for item in (*with_room.lost, *with_room.archived)) == ("/images/" in path)
 
 
+async def test_a_disk_in_use_can_have_any_name(old):
+    old.add("var/lib/vz/images/100/haos_ova-16.qcow2", "x")
+    old.add("etc/pve/local/qemu-server/100.conf", "scsi0: local:100/haos_ova-16.qcow2,size=32G\n")
+    assert not [item for item in (await old.forecast()).lost if item.blocks and "haos" in str(item)]
+
+
 async def test_what_the_saved_settings_have_is_not_lost(old):
     for path in ("etc/own.conf", "srv/film", "var/lib/provd-restore/100/log"):
         old.add(path, "x")

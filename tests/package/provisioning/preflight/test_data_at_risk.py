@@ -40,6 +40,8 @@ ORDINARY = [
     ("partitions", "vfat", "ext4", "LVM2_member ubuntu-vg"),
     ("partitions", "vfat", "ext4", "crypto_LUKS"),
     ("partitions", "vfat", "zfs_member boot-pool"),
+    ("partitions", "xfs", "LVM2_member centos"),
+    ("partitions", "vfat", "btrfs"),
     OLD_PVE,
 ]
 DATA = [
@@ -53,6 +55,8 @@ DATA = [
     (("partitions", "vfat", "VMFS_volume_member"), "VMFS"),
     (("partitions", "ext4", "data_files /mnt/pve/backup"), "/mnt/pve/backup"),
     (("crypto_LUKS",), "encrypted data"),
+    (("partitions", "xfs"), "xfs"),
+    (("partitions", "ext4", "linux_raid_member nas:0"), "RAID nas:0"),
 ]
 
 
@@ -138,8 +142,10 @@ def test_a_disk_that_the_live_system_has_missed_waits_for_the_owner():
         disk_selector(guarded_selection(machine(known=nvme(None))))
 
 
-def test_an_unfinished_installation_is_repeated_unless_it_has_got_guests():
-    facts = machine(used=False, known=evolve(nvme(None), system=True))
+@pytest.mark.parametrize("name", ["/dev/nvme0n1", "S6B0001"])
+def test_an_unfinished_installation_is_repeated_unless_it_has_got_guests(name):
+    """A command and the dialog send the serial number by themselves."""
+    facts = machine(name, used=False, known=evolve(nvme(None), system=True))
 
     assert not blockers(facts)
     assert not after_inspection(facts, OLD_PVE).question
