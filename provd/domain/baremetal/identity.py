@@ -122,8 +122,10 @@ class Identity:
         """A short hash of this identity, so that an operator confirms the machine that was shown.
 
         NICs count only without a serial number: the live system and the installer name them differently.
+        Of texts, only letters and digits count: the live system drops quotes and what is not ASCII.
         """
-        text = repr((self.uuid, self.serials, self.product, () if self.serials else self.links))
+        serials = tuple(map(_plain, self.serials))
+        text = repr((self.uuid, serials, _plain(self.product), () if serials else self.links))
         return hashlib.sha256(text.encode()).hexdigest()[:12]
 
     def has(self, mac: Mac) -> bool:
@@ -254,11 +256,14 @@ class HostIdentity:
             return self
         return evolve(self, undecided=machine)
 
-    def after_request(self, machine: Identity) -> "HostIdentity":
+    def after_request(self, machine: Identity, *, is_confirmed_early: bool = False) -> "HostIdentity":
         """Return the record after `machine` has requested the answer file.
 
-        The machine is undecided unless it matches the confirmed one.
+        The machine is undecided unless it matches the confirmed one. With `is_confirmed_early`, the
+        confirmation was for the machine of this operation's inspection, and another key ends it.
         """
+        if is_confirmed_early and self.known is not None and self.known.key != machine.key:
+            return evolve(self, confirmed=False, undecided=machine)
         if self.confirmed and compare(self.known, machine) is Match.SAME:
             return HostIdentity(known=machine, confirmed=True)
         return evolve(self, undecided=machine)

@@ -52,14 +52,14 @@ from provd.provisioning.callbacks.guest_check import GuestCheck
 from provd.provisioning.callbacks.identity_check import MachineIdentity
 from provd.provisioning.callbacks.lease_check import LeaseCheck
 from provd.provisioning.callbacks.machine_tokens import MachineTokens, answer_context
-from provd.provisioning.callbacks.new_machines import NewMachineQuestions, announce
+from provd.provisioning.callbacks.new_machines import NewMachineQuestions, announce, record_answered
 from provd.provisioning.callbacks.new_system_reports import NewSystemReports
 from provd.provisioning.callbacks.rehearsal_reports import RehearsalReports
 from provd.proxmox.context import OperationContext
 from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.proxmox.ssh.temporary_key import KEY_LIVES
 from provd.store import hosts, operations
-from provd.store.baremetal import disk_selections, first_networks, hardware, identities, installed_systems
+from provd.store.baremetal import disk_selections, first_networks, hardware, installed_systems
 from provd.store.database import now
 from provd.store.host_changes import MESSAGE_LIMIT, AppState, Change
 from provd.store.operations import ServedAnswer
@@ -262,7 +262,7 @@ class InstallerRequests:
                 f"answer file sent to {address}: {describe_machine(machine)}",
             )
             hardware.keep(change.db, host.id, machine.hardware, change.at)
-            identities.update(change.db, host.id, lambda known: known.after_request(machine.identity))
+            record_answered(change.db, host, operation.id, machine.identity)
             installed_systems.note_root_hash(change.db, plan.root_password_hash.reveal())
             announce(change, host, must_confirm=must_confirm)
             operations.keep_answer(

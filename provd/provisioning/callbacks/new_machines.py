@@ -6,10 +6,11 @@ from attrs import field, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.identity import Identity, Question
-from provd.domain.hosts import Host
+from provd.domain.hosts import Host, OperationId
 from provd.domain.lifecycle import State
 from provd.store import activity, hosts, operations
 from provd.store.baremetal import identities
+from provd.store.database import Db
 from provd.store.host_changes import AppState, Change
 from provd.system.rate_limit import RateLimit
 
@@ -37,6 +38,23 @@ class NewMachineQuestions:
         await self.app_state.change(write)
 
 
+def record_answered(db: Db, host: Host, operation_id: OperationId, machine: Identity) -> None:
+    """Record `machine` as the one that gets the host's answer file."""
+    before = identities.get(db, host.id)
+    is_confirmed_early = before.known is not None and _was_announced(db, operation_id, before.known)
+    identities.put(db, host.id, before.after_request(machine, is_confirmed_early=is_confirmed_early))
+
+
+def _was_announced(db: Db, operation_id: OperationId, machine: Identity) -> bool:
+    """Whether the operation has asked for the confirmation of this machine."""
+    rows = activity.milestones(db, operation_id, [Event.HOST_MACHINE_UNCONFIRMED])
+    return any(_confirm_command(machine) in row.message for row in rows)
+
+
+def _confirm_command(machine: Identity) -> str:
+    return f"`provd machine confirm {machine.key}`"
+
+
 def announce(change: Change, host: Host, *, must_confirm: bool) -> None:
     """Log a warning if the host's machine needs a confirmation, once for each machine."""
     identity = identities.get(change.db, host.id)
@@ -44,12 +62,10 @@ def announce(change: Change, host: Host, *, must_confirm: bool) -> None:
     operation = operations.active_on(change.db, host.id)
     if question is not Question.NEW or identity.undecided is None or operation is None:
         return
-    command = f"`provd machine confirm {identity.undecided.key}`"
-    earlier = activity.milestones(change.db, operation.id, [Event.HOST_MACHINE_UNCONFIRMED])
-    if not any(command in row.message for row in earlier):
+    if not _was_announced(change.db, operation.id, identity.undecided):
         message = (
             f"this machine needs your confirmation before it joins the cluster. If it is yours, run "
-            f"{command}: {identity.undecided.described}"
+            f"{_confirm_command(identity.undecided)}: {identity.undecided.described}"
         )
         change.note(
             NewActivity(

@@ -44,3 +44,17 @@ def test_a_machine_without_a_serial_number_is_confirmed_only_after_its_answer_fi
 
 def test_a_trusted_first_machine_is_not_asked_about():
     assert question(HostIdentity(trusts_first=True).after_inspection(INSPECTED), State.PXE_BOOTED) is None
+
+
+def test_an_early_confirmation_holds_only_for_the_same_key():
+    shown = evolve(INSPECTED, serials=("G6TN1234", "BOARD77"), product="NUC11")
+    confirmed = HostIdentity(known=shown, confirmed=True)
+    assert confirmed.after_request(evolve(shown, links=INSTALLED.links), is_confirmed_early=True).established
+    similar = evolve(shown, serials=("BOARD77",), product="NUC8")
+    assert confirmed.after_request(similar).established
+    installed = confirmed.after_request(similar, is_confirmed_early=True).after_installation(())
+    assert question(installed, State.INSTALLED) is Question.NEW
+
+
+def test_characters_that_the_live_system_drops_do_not_change_the_key():
+    assert evolve(INSPECTED, product="NUC 11 2.5").key == evolve(INSTALLED, product='NUC® 11 2.5"').key

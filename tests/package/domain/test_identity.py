@@ -127,10 +127,10 @@ def test_asks_about_other_hardware_while_the_installer_is_offered() -> None:
     assert HostIdentity(known=NUC).question(State.PXE_BOOTED, must_confirm=True) is None
 
 
-def test_asks_about_a_new_machine_from_its_installation_on() -> None:
+def test_asks_about_a_new_machine_from_its_inspection_on() -> None:
     identity = HostIdentity().after_request(NUC)
     asked = [state for state in State if identity.question(state, must_confirm=True)]
-    assert asked == [State.INSTALLING, State.INSTALLED, State.FIRST_BOOT, State.JOINING]
+    assert asked == [State.PXE_BOOTED, State.INSTALLING, State.INSTALLED, State.FIRST_BOOT, State.JOINING]
     assert not any(identity.question(state, must_confirm=False) for state in State)
 
 
