@@ -177,11 +177,15 @@ def check_outcome(operation: views.OperationView) -> None:
 
 
 def unfinished_message(operation: views.OperationView, steps: Sequence[views.LeftoverView]) -> str:
-    """Return the lines that list the unfinished steps of an operation that is done, with the next command."""
+    """Return the lines that list the unfinished steps of an operation that is done, with what to do next."""
+    if operation["host_id"] is None:
+        advice = "The host is no longer in provd, so finish them by hand."
+    else:
+        advice = f"Do not repeat it. To see how to finish them: provd host unfinished {operation['hostname']}"
     return "\n  ".join(
         [
             f"{capitalized(title_of(operation))} is done, but has left steps unfinished:",
             *(step["message"] for step in steps),
-            f"Do not repeat it. To see how to finish them: provd host unfinished {operation['hostname']}",
+            advice,
         ]
     )

@@ -20,7 +20,12 @@ from provd.operations.copy_first import copy_first
 from provd.operations.registry import Registry
 from provd.operations.runner import explain
 from provd.operations.step import Situation, Step, Undo
-from provd.operations.unfinished import mark_steps_unfinished, record_result, unpin_if_restored
+from provd.operations.unfinished import (
+    failure_message,
+    mark_steps_unfinished,
+    record_result,
+    unpin_if_restored,
+)
 from provd.store import hosts, operations, steps, unfinished_steps
 from provd.store.cluster import baselines, departures, way_back
 from provd.store.database import Db
@@ -267,7 +272,7 @@ def _finish(
     if outcome is Outcome.DONE:
         unfinished_steps.resolve(db, context.host_id, step.name)
     else:
-        failure = f"“{step.title}” failed: {detail.rstrip('.')}."
+        failure = failure_message(step.title, detail)
         unfinished_steps.put_failure(db, context.host_id, step.name, failure, operation.id)
     if step.commits is not None:
         operations.decide(db, operation, Outcome.DONE, step.commits)

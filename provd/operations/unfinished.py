@@ -6,6 +6,7 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
+from provd.domain.operations import UnfinishedStep
 from provd.domain.steps import StepRow
 from provd.operations.registry import Registry
 from provd.store import hosts, operations, steps, unfinished_steps
@@ -36,13 +37,26 @@ def mark_steps_unfinished(db: Db, host_id: HostId, rows: Iterable[StepRow]) -> N
             unfinished_steps.put_failure(db, host_id, row.name, f"“{row.title}” was not completed.")
 
 
+def failure_message(title: str, detail: str) -> str:
+    """Return the sentence that reports a failed step in a list of unfinished steps."""
+    return f"“{title}” failed: {detail.rstrip('.')}."
+
+
 def record_result(db: Db, operation_id: OperationId, host_id: HostId) -> None:
     """Save with an ending operation which of its host's unfinished steps it has left.
 
     Those of earlier operations count only if it has tried them again. What a maintenance changes is intended,
-    and so is replication that provd has paused to protect a volume.
+    and so is replication that provd has paused to protect a volume. If the operation has removed its host,
+    and the host's list with it, its own failed steps are the result.
     """
-    own = {row.name for row in steps.not_done(db, operation_id) if row.started}
+    failed = [row for row in steps.not_done(db, operation_id) if row.started]
+    if not hosts.some(db, [host_id]):
+        left = [
+            UnfinishedStep(step=row.name, message=failure_message(row.title, row.detail)) for row in failed
+        ]
+        operations.set_unfinished_steps(db, operation_id, left)
+        return
+    own = {row.name for row in failed}
     if not maintenance.is_on(db, host_id):
         own |= unfinished_steps.listed_in(db, operation_id)
     left = [

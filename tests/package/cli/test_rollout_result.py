@@ -17,7 +17,7 @@ class Daemon:
     def get(self, path, returns):
         if path == "/api/hosts/1/leftovers":
             return {"leftovers": self.leftovers}
-        return {"id": 7, "kind": "rebuild", "hostname": "pve1", "unfinished_steps": [STEP]}
+        return {"id": 7, "kind": "rebuild", "hostname": "pve1", "host_id": 1, "unfinished_steps": [STEP]}
 
 
 @pytest.mark.parametrize(
