@@ -232,17 +232,20 @@ def idle_host(client: Client, name: str) -> views.HostView:
     return host
 
 
-def finish(client: Client, started: views.OperationView, waits: bool, output: str) -> None:
+def finish(
+    client: Client, started: views.OperationView, waits: bool, output: str, *, has_own_json: bool = False
+) -> None:
     """Report that an operation has started, or with `waits` follow it to its end and print the result.
 
     With `waits`, it raises `Failed` unless the operation succeeds, `Unfinished` and `TimedOut`.
+    With `has_own_json`, the caller prints the result, so the operation is printed only at a timeout.
     """
     title = title_of(started)
     if waits:
         from provd.cli.wait import wait
 
         started = wait(client, started, output)
-    if output == "json":
+    if output == "json" and not has_own_json:
         print_json(started)
     if waits:
         print_update_result(client, started, err=True)

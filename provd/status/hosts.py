@@ -9,12 +9,12 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
 from provd.parts import Parts
-from provd.status.waits import WaitReason, wait_of
+from provd.status.waits import WaitAttention, wait_of
 from provd.store import activity, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.store.database import Db
 
-Attention = Literal["failed", WaitReason, "leftovers", "maintenance"]
+Attention = Literal["failed", WaitAttention, "leftovers", "maintenance"]
 """The reasons why a host can need the operator's attention."""
 
 
@@ -50,4 +50,4 @@ def attention_of(parts: Parts, host: Host, operation: Operation | None) -> Atten
     if operation is None or host.state is State.FAILED:
         return idle_attention(host, parts.store.read_cached(unresolved_hosts).get(host.id))
     wait = wait_of(parts, host, operation)
-    return wait.reason if wait is not None else None
+    return wait.attention if wait is not None else None

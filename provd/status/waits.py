@@ -10,6 +10,7 @@ from attrs import evolve, frozen
 
 from provd.baremetal.progress.manual_start import open_request
 from provd.baremetal.pxe.stalled_loaders import is_offered_anything
+from provd.domain.activity import Event
 from provd.domain.baremetal.identity import Identity, Question
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import Host
@@ -18,10 +19,12 @@ from provd.domain.operations import Kind, Operation
 from provd.domain.text.wording import capitalized
 from provd.parts import Parts
 from provd.provisioning.progress.delays import ON_TIME, Delay, Timing, assess_delay
+from provd.store import activity
 from provd.store.baremetal import disk_selections, identities, wipes
 from provd.store.database import now
 
-WaitReason = Literal["paused", "machine", "disks", "password", "blocked", "refused", "late", "power"]
+WaitAttention = Literal["paused", "machine", "disks", "password", "blocked", "refused", "late", "power"]
+WaitReason = Literal[WaitAttention, "other_machine"]
 
 
 @frozen
@@ -38,19 +41,26 @@ class Wait:
     """What an operation needs from a person."""
 
     reason: WaitReason
+    shown_as: WaitAttention | None = None
+    """The host's `attention`, where that is less exact than `reason`."""
     message: str
     """What it waits for and what to do, in whole sentences."""
     request: Request | None = None
-    """None if the remedy is at the machine or in the cluster."""
+    """None if the remedy is at the machine or in the cluster, or if only a person may decide."""
     command: str | None = None
     """The command that does the same as `request`."""
+
+    @property
+    def attention(self) -> WaitAttention:
+        """The host's `attention` during this wait."""
+        return "machine" if self.reason == "other_machine" else self.shown_as or self.reason
 
 
 def wait_of(parts: Parts, host: Host, operation: Operation) -> Wait | None:
     """Return the most urgent thing for which the host's active operation needs a person, or None."""
     if operation.paused:
         return _paused(operation)
-    machine = _for_machine(parts, host)
+    machine = _for_machine(parts, host, operation)
     if machine is not None and not _is_asked_early(parts, host):
         return machine
     return (
@@ -60,6 +70,7 @@ def wait_of(parts: Parts, host: Host, operation: Operation) -> Wait | None:
         or _for_blocker(parts, operation)
         or _for_stuck_machine(parts, host, operation)
         or _for_power(parts, host, operation)
+        or _for_stalled_transfer(parts, operation)
         or machine
     )
 
@@ -136,24 +147,30 @@ def _is_asked_early(parts: Parts, host: Host) -> bool:
     return host.state is State.PXE_BOOTED and question_of(parts, host) is Question.NEW
 
 
-def _for_machine(parts: Parts, host: Host) -> Wait | None:
+def _for_machine(parts: Parts, host: Host, operation: Operation) -> Wait | None:
     if (question := question_of(parts, host)) is None:
         return None
     machine = parts.store.read_cached(identities.undecided)[host.id].undecided
     assert isinstance(machine, Identity), "the question is about it"
+    command = f"provd machine confirm {machine.key}"
+    # A doubtful machine gets no request, so that no script confirms it as a matter of routine.
     if question is Question.OTHER:
         message = (
             f"Another machine than {host.hostname} has requested the installation: {machine.described}. "
             "Nothing was erased. Start the right machine. If you confirm this one instead, and reboot it, "
-            "provd erases its disk."
+            f"provd erases its disk. To confirm it, run `{command}`."
         )
-    else:
-        message = f"This machine joins the cluster only after you have confirmed it: {machine.described}."
+        return Wait(reason="other_machine", message=message)
+    if warnings := parts.store.read(
+        lambda db: activity.milestones(db, operation.id, [Event.HOST_SECOND_MACHINE])
+    ):
+        message = f"{warnings[-1].message}. To confirm the first one, run `{command}`."
+        return Wait(reason="other_machine", message=message)
     return Wait(
         reason="machine",
-        message=message,
+        message=f"This machine joins the cluster only after you have confirmed it: {machine.described}.",
         request=Request("POST", f"/api/hosts/{host.id}/machine", {"key": machine.key}),
-        command=f"provd machine confirm {machine.key}",
+        command=command,
     )
 
 
@@ -209,11 +226,18 @@ def _for_blocker(parts: Parts, operation: Operation) -> Wait | None:
     return Wait(reason="blocked", message=blockers) if blockers else None
 
 
+def _for_stalled_transfer(parts: Parts, operation: Operation) -> Wait | None:
+    messages = [message for operation_id, message in parts.app_state.stalls if operation_id == operation.id]
+    return Wait(reason="late", message=" ".join(messages)) if messages else None
+
+
 def _for_stuck_machine(parts: Parts, host: Host, operation: Operation) -> Wait | None:
     delay = delay_of(parts, host, operation)
     if delay.diagnosis is None:
         return None
-    return Wait(reason="refused" if delay.is_refused else "late", message=str(delay.diagnosis))
+    attention: WaitAttention = "refused" if delay.is_refused else "late"
+    reason = "power" if delay.runs_old_system else attention
+    return Wait(reason=reason, shown_as=attention, message=str(delay.diagnosis))
 
 
 def _for_power(parts: Parts, host: Host, operation: Operation) -> Wait | None:

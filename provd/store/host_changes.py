@@ -114,6 +114,8 @@ class AppState:
         """Hosts that provd may switch on or reset until they boot. Their disks are not erased meanwhile."""
         self.blockers: dict[OperationId, str] = {}
         """The checks for which each operation waits now, if they do not end by themselves."""
+        self.stalls: list[tuple[OperationId, str]] = []
+        """The operation and the warning of each restore or backup that makes no progress now."""
         self.last_contact_at: dict[HostId, float] = {}
         """When each host last got the installer's boot script, or reported from it, on Trio's clock."""
         self.failed_tasks: dict[str, tuple[datetime, str]] = {}

@@ -7,6 +7,7 @@ import click
 from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.errors import Blocked
+from provd.cli.operations import state_of
 from provd.cli.output import (
     age,
     output_option,
@@ -62,7 +63,7 @@ def status(client: Client, output: str) -> None:
         if found["operations"]:
             click.echo()
             rows = [
-                (operation["id"], kind_of(operation), operation["hostname"], operation["paused"] or "running")
+                (operation["id"], kind_of(operation), operation["hostname"], state_of(operation))
                 for operation in found["operations"]
             ]
             print_table(("operation", "kind", "host", "state"), rows, none="")

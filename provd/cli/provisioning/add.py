@@ -68,7 +68,7 @@ def inspect(
         return
     else:
         started = start_inspection(client, host, server_type)
-        finish(client, started, True, "table")
+        finish(client, started, True, output, has_own_json=True)
         assert started["host_id"] is not None
         host_id = started["host_id"]
     found = client.get(f"/api/hosts/{host_id}/inspection", returns=views.InspectionView)

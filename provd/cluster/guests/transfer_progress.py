@@ -42,13 +42,20 @@ async def read_progress(run: Run, probe: str) -> TransferProgress | None:
     return TransferProgress(int(match[1]), int(match[2])) if match else None
 
 
-async def wait_until_stalled(run: Run, probe: str) -> None:
-    """Return after `STALLED_SECONDS` without progress. A node that does not answer shows none."""
+async def wait_until_stalled(run: Run, probe: str) -> TransferProgress:
+    """Return how far the transfer is, after `STALLED_SECONDS` without progress."""
     last = TransferProgress()
     with trio.move_on_after(STALLED_SECONDS) as timeout:
         while True:
-            await trio.sleep(POLL_SECONDS)
-            with suppress(ClusterFailed, SshFailed):
-                if (progress := await read_progress(run, probe)) and progress.differs_from(last):
-                    timeout.deadline = trio.current_time() + STALLED_SECONDS
-                    last = progress
+            last = await wait_for_progress(run, probe, last)
+            timeout.deadline = trio.current_time() + STALLED_SECONDS
+    return last
+
+
+async def wait_for_progress(run: Run, probe: str, last: TransferProgress) -> TransferProgress:
+    """Return how far the transfer is, once it has moved since `last`. A silent node shows no progress."""
+    while True:
+        await trio.sleep(POLL_SECONDS)
+        with suppress(ClusterFailed, SshFailed):
+            if (progress := await read_progress(run, probe)) and progress.differs_from(last):
+                return progress

@@ -55,6 +55,8 @@ class Delay:
     """When provd has last seen something of the machine, or since when it waits."""
     is_refused: bool = False
     """Whether provd has refused the machine, which then waits for the operator."""
+    runs_old_system: bool = False
+    """Whether the machine has booted its old system instead of the installer, so that it needs a reboot."""
     is_logged: bool = False
     """Whether the part of provd that has noticed the delay logs the diagnosis."""
 
@@ -71,7 +73,13 @@ def assess_delay(seen: Observed, timing: Timing) -> Delay:
     is_stuck = _is_stuck(seen, timing)
     if not is_stuck and not _is_overdue(seen, timing):
         return ON_TIME
-    return Delay(diagnosis=diagnose(seen), at=seen.at, is_refused=bool(seen.refusal), is_logged=is_stuck)
+    return Delay(
+        diagnosis=diagnose(seen),
+        at=seen.at,
+        is_refused=bool(seen.refusal),
+        runs_old_system=seen.runs_old_system,
+        is_logged=is_stuck,
+    )
 
 
 def _is_stuck(seen: Observed, timing: Timing) -> bool:

@@ -16,14 +16,14 @@ from support.daemon.world import Json, World, open_world
 from support.timeouts import TIMEOUT
 
 
-async def waiting_for(world: World, operation: Json, reason: str) -> Json:
+async def waiting_for(world: World, operation: Json, reason: str, attention: str = "") -> Json:
     """Return the operation's wait once it has this reason. The list and the host must agree."""
     found = await world.when(
         partial(world.operation, operation), lambda now: (now["waiting_for"] or {}).get("reason") == reason
     )
     [listed] = (await world.call("GET", "/api/operations"))["operations"]
     assert listed["waiting_for"] == found["waiting_for"]
-    assert (await world.host({"id": operation["host_id"]}))["attention"] == reason
+    assert (await world.host({"id": operation["host_id"]}))["attention"] == (attention or reason)
     wait: Json = found["waiting_for"]
     return wait
 
@@ -99,6 +99,8 @@ async def test_a_timeout_ends_only_the_waiting(world: World) -> None:
     operation = json.loads(ended.out)
     assert (ended.status, operation["active"]) == (124, True)
     assert f"{operation['id']} of {name} continues" in ended.err
+    await waiting_for(world, operation, "power")
+    assert "waiting: power" in (await command("status")).out
 
     world.power_on(machine)
     await world.reported(operation, Event.HOST_MACHINE_NEW)
@@ -108,6 +110,15 @@ async def test_a_timeout_ends_only_the_waiting(world: World) -> None:
     advice = ended.err.partition("To answer: provd ")[2].splitlines()[0]
     assert (await command(*advice.split())).status == 0
     assert (await command("operation", "log", "-f", name, "--timeout", "1h")).status == 0
+
+
+async def test_an_inspection_prints_its_operation_at_the_timeout(world: World) -> None:
+    await world.start()
+    name = (await world.register(world.machine(), serial=None))["hostname"]
+    ended = await provd(
+        "host", "inspect", name, "--timeout", "1s", "-o", "json", config=world.lab.configuration
+    )
+    assert (ended.status, json.loads(ended.out)["active"]) == (124, True)
 
 
 async def test_the_advice_of_the_dry_run_avoids_the_confirmation(world: World) -> None:
@@ -127,9 +138,11 @@ async def test_a_refused_machine_is_the_wait_of_its_operation(world: World) -> N
     world.power_on(machine)
     with trio.fail_after(TIMEOUT):
         await machine.wait_phase(Phase.INSTALLER_SHELL)
-    wait = await waiting_for(world, operation, "machine")
+    wait = await waiting_for(world, operation, "other_machine", attention="machine")
     assert "provd erases its disk" in wait["message"]
-    await answer(world, wait)
+    assert (wait["request"], wait["command"]) == (None, None)
+    advice = wait["message"].split("`")[1].split()[1:]
+    assert (await provd(*advice, config=world.lab.configuration)).status == 0
     assert "Reboot the machine" in (await waiting_for(world, operation, "refused"))["message"]
 
 

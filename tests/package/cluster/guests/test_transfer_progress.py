@@ -1,11 +1,13 @@
 """Whether a restore or backup makes progress, with real processes and with a clock that jumps."""
 
 import subprocess
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 import trio
 
 from provd.cluster.guests import transfer_progress
+from provd.cluster.guests.stalls import reporting_stall
 from provd.cluster.guests.transfer_progress import (
     BACKUP_PROBE,
     read_progress,
@@ -64,3 +66,23 @@ async def test_a_transfer_stalls_without_data_log_or_answer(autojump_clock, data
 
     await wait_until_stalled(run, BACKUP_PROBE)
     assert trio.current_time() == stalls_at + transfer_progress.STALLED_SECONDS
+
+
+async def test_a_stall_is_published_while_it_lasts(autojump_clock):
+    moved = 0
+
+    async def run(_):
+        return Completed(0, f"progress {moved} 0\n", "")
+
+    context, on_stall = Mock(), AsyncMock()
+    stalls = context.app_state.stalls = []
+    async with reporting_stall(context, run, BACKUP_PROBE, "the backup", on_stall):
+        await trio.sleep(transfer_progress.STALLED_SECONDS + 1)
+        assert len(stalls) == 1
+        moved = 1 << 40
+        await trio.sleep(transfer_progress.POLL_SECONDS + 1)
+        assert stalls == []
+        await trio.sleep(2 * transfer_progress.STALLED_SECONDS)
+        assert len(stalls) == 1
+    assert stalls == []
+    assert (on_stall.await_count, context.app_state.note_soon.call_count) == (1, 1)
