@@ -37,11 +37,16 @@ CREATE TABLE archives (
     size              INTEGER NOT NULL
 ) STRICT;
 """
-MIGRATIONS = (
-    SCHEMA,
-    # NULL: it does not expire. That includes the archives from before, which may have the owner's data.
-    "ALTER TABLE archives ADD COLUMN expires_at TEXT;",
-)
+EXPIRIES = """\
+CREATE TABLE IF NOT EXISTS expiries (
+    archive_id        INTEGER PRIMARY KEY REFERENCES archives (id) ON DELETE CASCADE,
+    expires_at        TEXT NOT NULL
+) STRICT
+"""
+"""An archive without a row here may have the owner's data, and does not expire.
+
+This is no migration: the file has no copy, and after a rollback, provd would call a newer schema damaged.
+"""
 
 
 @contextmanager
@@ -70,7 +75,8 @@ def _open(path: Path) -> Store:
         with closing(sqlite3.connect(path, isolation_level=None)) as db:
             if not path.stat().st_size:
                 db.execute("PRAGMA auto_vacuum = FULL")
-            migrate(db, MIGRATIONS)
+            migrate(db, [SCHEMA])
+            db.execute(EXPIRIES)
         return Store(path, overwrites_deleted=False)
     except OSError as exc:
         raise StoreError(f"cannot open {path}: {exc.strerror}") from exc
@@ -100,10 +106,12 @@ def add(
 ) -> None:
     """Record the archive that an operation has taken of a host. `tree` is the ID of its content."""
     owner = (host.id, timestamp(host.registered_at), operation.id, timestamp(operation.started_at))
-    db.execute(
-        "INSERT INTO archives VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-        (*owner, timestamp(at), tree, files, size, timestamp(at + RETENTION) if expires else None),
+    added = db.execute(
+        "INSERT INTO archives VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?)",
+        (*owner, timestamp(at), tree, files, size),
     )
+    if expires:
+        db.execute("INSERT INTO expiries VALUES (?, ?)", (added.lastrowid, timestamp(at + RETENTION)))
 
 
 def remove(db: Db, archive_id: int) -> None:
@@ -114,7 +122,7 @@ def everything(db: Db) -> list[Archive]:
     """Return all archives, newest first."""
     return [
         from_row(row, Archive, tree=row["tree_id"])
-        for row in db.execute("SELECT * FROM archives ORDER BY id DESC")
+        for row in db.execute("SELECT * FROM archives LEFT JOIN expiries ON archive_id = id ORDER BY id DESC")
     ]
 
 

@@ -57,6 +57,12 @@ async def view(parts, route="", status=200, **query):
     return await response.get_json()
 
 
+async def test_the_last_release_can_use_the_archives_after_a_rollback(parts, host):
+    with closing(sqlite3.connect(parts.host_os.system_reader.archives.path)) as db:
+        assert db.execute("PRAGMA user_version").fetchone() == (1,)
+        assert len(db.execute("SELECT * FROM archives").fetchone()) == 9
+
+
 async def test_lists_the_sources_and_one_level_with_sums(parts, host):
     archive, *snapshots = (await view(parts, "/sources"))["sources"]
     assert archive["name"] == "archive-1"
