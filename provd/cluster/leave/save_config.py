@@ -72,7 +72,7 @@ async def _take(context: Context) -> str:
     old_system = context.services[SystemReader]
     own = context.store.read(lambda db: config_backup.taken_by(db, context.operation.id))
     assert own is not None, "it is begun when the operation starts"
-    settings = await old_system.settings(context, own) or await _read(context)
+    settings = await old_system.settings(context, own) or await _read(context, own)
     if settings is None:
         return "without its files"
     pinned = context.config_backup or own
@@ -107,8 +107,8 @@ async def _is_usable(context: Context, backup: ConfigBackup) -> bool:
         return False
 
 
-async def _read(context: Context) -> SystemFiles | None:
-    """Read the configuration files of the node's old system.
+async def _read(context: Context, backup: ConfigBackup) -> SystemFiles | None:
+    """Read the configuration files of the node's old system, for `backup`.
 
     A failure raises `ProfileFailed`. If the operator knew that they may be lost, it logs a warning and
     returns None instead.
@@ -116,7 +116,11 @@ async def _read(context: Context) -> SystemFiles | None:
     password = (await context.with_password()).password
     try:
         with trio.fail_after(READ_SECONDS):
-            return await context.services[SystemReader].read(context.node, password)
+            return await context.services[SystemReader].read(
+                context.node,
+                password,
+                needs_root_hash=(context.config_backup or backup).facts.keep_root_password,
+            )
     except (ClusterFailed, SshFailed, ProfileFailed, trio.TooSlowError) as exc:
         cause = f"the settings of the old system were not saved: {str(exc) or 'it did not answer in time'}"
         if context.safeguards.saved_settings:

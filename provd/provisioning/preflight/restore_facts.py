@@ -12,7 +12,7 @@ from provd.config.provisioning import Config
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreError
-from provd.domain.failures import NoPlan
+from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
@@ -143,15 +143,18 @@ class RestorationReader:
         if facts.cluster_node is not None and facts.is_running_node:
             try:
                 with trio.fail_after(READ_SECONDS):
-                    found = evolve(
-                        found,
-                        present=await self.old_system.read(facts.cluster_node.name, password, Detail.SIZES),
+                    # A shell that has failed blocks the rebuild already, and must not cost the settings.
+                    has_shell = not isinstance(facts.old_system.unsaved, NoAnswer)
+                    present = await self.old_system.read(
+                        facts.cluster_node.name, password, Detail.SIZES, needs_root_hash=has_shell
                     )
+                    found = evolve(found, present=present)
             except (ClusterFailed, SshFailed, ProfileFailed, trio.TooSlowError) as exc:
                 found = evolve(found, unread=str(exc) or f"no response within {READ_SECONDS:.0f} s")
         if pinned is not None and pinned.has_archive and facts.survey is not None:
             try:
                 saved = await self.old_system.open(pinned)
+                saved = await self.old_system.with_later_passwords(facts.host, pinned, saved)
             except (StoreError, ProfileFailed) as exc:
                 found = found if found.present else evolve(found, unread=str(exc))
         if found.present is not None:

@@ -3,10 +3,12 @@
 from datetime import datetime, timedelta
 from hashlib import sha256
 
-from provd.domain.hosts import Host
+from provd.domain.baremetal.wipe import DiskState
+from provd.domain.hosts import Host, OperationId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
 from provd.store import operations
+from provd.store.baremetal import disk_selections, wipes
 from provd.store.database import Db, timestamp
 
 UNUSED_FOR = timedelta(days=1)
@@ -17,27 +19,25 @@ def may_have_been_used(db: Db, host: Host, at: datetime) -> bool | None:
     """Whether the host's present system may hold data at the time `at`.
 
     False: its installation has not finished, and nobody had time to use it. None: provd knows no system.
+    The system is found among the steps of operations, which are never pruned.
     """
     if host.state is State.READY:
         return True
-    last = db.execute(
-        """SELECT id, after, operation_id FROM activity
-            WHERE host_id = ? AND before IS NOT after
-              AND (after IN ('installing', 'ready')
-                   OR (after = 'first_boot' AND before IN ('registered', 'ready')))
-            ORDER BY id DESC LIMIT 1""",
+    begun = db.execute(
+        """SELECT operation_id, steps.started_at, line FROM steps JOIN operations ON id = operation_id
+            WHERE host_id = ? AND steps.started_at NOTNULL
+              AND (name = 'install' OR (name = 'take_over' AND steps.outcome = 'done'))
+            ORDER BY operation_id DESC LIMIT 1""",
         (host.id,),
     ).fetchone()
-    if last is None:  # No installation has begun, or the log is pruned.
-        is_new = host.state is State.REGISTERED or operations.has_only_failed_installations(db, host.id)
-        is_used = not is_new or _was_node(db, host)
-    else:
-        is_used = last["after"] == State.READY or _has_run(
-            db, host, last["id"], last["operation_id"] or 0, at
-        )
-    if _is_erased(db, host, last["id"] if last is not None else 0) or (last is None and not is_used):
+    installation = OperationId(begun["operation_id"] if begun is not None else 0)
+    if _is_erased(db, host, installation):
         return None
-    return is_used
+    if begun is None:
+        is_new = host.state is State.REGISTERED or operations.has_only_failed_installations(db, host.id)
+        return None if is_new and not _was_node(db, host) else True
+    is_old: bool = begun["started_at"] < timestamp(at - UNUSED_FOR)
+    return is_old or _was_set_up(db, host, installation, begun["line"] or 0)
 
 
 def _was_node(db: Db, host: Host) -> bool:
@@ -50,27 +50,33 @@ def _was_node(db: Db, host: Host) -> bool:
     return host.layout is not None or found.fetchone() is not None
 
 
-def _has_run(db: Db, host: Host, line: int, operation_id: int, at: datetime) -> bool:
-    """Whether the system whose installation began at that line of the log has joined, or has run for long."""
+def _was_set_up(db: Db, host: Host, installation: OperationId, line: int) -> bool:
+    """Whether the host has joined or was ready since an installation, which began at that line of the log."""
     found = db.execute(
         """SELECT 1 FROM steps JOIN operations ON id = operation_id
             WHERE host_id = ?1 AND id >= ?2 AND name = 'join' AND steps.outcome = 'done'
-           UNION ALL
-           SELECT 1 FROM activity
-            WHERE host_id = ?1 AND id >= ?3 AND after IN ('installed', 'first_boot') AND at < ?4""",
-        (host.id, operation_id, line, timestamp(at - UNUSED_FOR)),
+           UNION ALL SELECT 1 FROM activity WHERE host_id = ?1 AND id > ?3 AND after = 'ready'""",
+        (host.id, installation, line),
     )
     return found.fetchone() is not None
 
 
-def _is_erased(db: Db, host: Host, line: int) -> bool:
-    """Whether an erasure of the host's disks has succeeded after that line of the log."""
-    found = db.execute(
-        """SELECT 1 FROM operations JOIN activity ON operation_id = operations.id
-            WHERE operations.host_id = ? AND activity.id > ? AND kind = ? AND outcome = 'done'""",
-        (host.id, line, Kind.WIPE),
+def _is_erased(db: Db, host: Host, installation: OperationId) -> bool:
+    """Whether a wipe after an installation has erased its disks, or all internal ones."""
+    selection = disk_selections.find(db, installation)
+    system = [disk.serial for disk in selection.erased] if selection is not None else []
+    rows = db.execute(
+        "SELECT id FROM operations WHERE host_id = ? AND id > ? AND kind = ? AND outcome = 'done'",
+        (host.id, installation, Kind.WIPE),
     )
-    return found.fetchone() is not None
+    for wipe in filter(None, (wipes.find(db, row["id"]) for row in rows.fetchall())):
+        kept = wipe.in_state(DiskState.KEPT)
+        if any(disk.serial in system for disk in kept):
+            continue
+        erased = {disk.serial for disk in wipe.in_state(DiskState.ERASED)} - {""}
+        if all(disk.usb for disk in kept) or (system and erased.issuperset(system)):
+            return True
+    return False
 
 
 def note_root_hash(db: Db, password_hash: str) -> None:

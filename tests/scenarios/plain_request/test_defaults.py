@@ -9,9 +9,12 @@ import trio
 from deploy.lab.cluster.node import shadow
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.data_disks import Kind, read_data, write_data
+from deploy.lab.machine.hardware import gpu_node
 from provd.domain.activity import Event
+from provd.domain.errors import ClusterFailed
 from provd.domain.lifecycle import State
 from provd.host_os.config_backup.archives import Archives
+from provd.proxmox.api import root_shell
 from provd.store import hosts
 from provd.store.baremetal.installed_systems import may_have_been_used
 from provd.store.database import now
@@ -198,24 +201,47 @@ async def test_a_backup_that_is_written_during_the_rebuild_stops_it(tmp_path):
         assert world.node_states()["pve3"]
 
 
-async def test_a_system_that_was_not_set_up_counts_as_unused_for_a_day(world):
+@pytest.mark.parametrize("state", [State.INSTALLING, State.FIRST_BOOT])
+async def test_a_system_that_was_not_set_up_counts_as_unused_for_a_day(world, state):
     machine = world.machine()
     await world.start()
     host = await world.register(machine, options={"cluster": "none"})
     operation = await world.rebuild(host)
     world.power_on(machine)
-    await world.hold_at(machine, host, State.FIRST_BOOT)
-    world.release()
+    await world.hold_at(machine, host, state)
     await world.call("POST", f"/api/operations/{operation['id']}/cancel")
+    world.release()
+    await world.until_over(operation)
 
     def is_used_after(hours):
         at = now() + timedelta(hours=hours)
         return world.daemon.parts.store.read(lambda db: may_have_been_used(db, hosts.get(db, host["id"]), at))
 
     assert (is_used_after(23), is_used_after(25)) == (False, True)
+    await world.daemon.parts.store.write(lambda db: db.execute("DELETE FROM activity"))
+    assert is_used_after(25)
 
 
-async def test_a_password_that_was_set_after_a_failed_attempt_is_kept(tmp_path, monkeypatch):
+@pytest.mark.parametrize(("erased", "is_blocked"), [(1, True), (0, False)], ids=["data disk", "system disk"])
+async def test_only_the_erasure_of_its_disk_ends_the_protection_of_a_system(world, erased, is_blocked):
+    machine = world.machine(hardware=gpu_node("02:00:00:00:01:01", "127.77.1.1"))
+    serials = [disk.serial for disk in machine.hardware.disks]
+    await world.start()
+    host = await world.register(machine, options={"cluster": "none", "disks": serials[:1]})
+    operation = await world.rebuild(host)
+    world.power_on(machine)
+    assert (await world.until_over(operation))["outcome"] == "done"
+    await world.power_off(machine)
+    body = {"hostname": host["hostname"], "disks": [serials[erased]]}
+    wipe = await world.call("POST", f"/api/hosts/{host['id']}/wipe", body, expect=202)
+    world.power_on(machine)
+    assert (await world.until_over(wipe))["outcome"] == "done"
+
+    await world.call("POST", f"/api/hosts/{host['id']}/rebuild", {}, expect=409 if is_blocked else 202)
+
+
+@pytest.mark.parametrize("attempts", [2, 3])
+async def test_a_password_that_was_set_after_a_failed_attempt_is_kept(tmp_path, monkeypatch, attempts):
     async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
         patch_daemons(monkeypatch, faults.install, tmp_path)
         machine, host = await running_node(world)
@@ -224,10 +250,32 @@ async def test_a_password_that_was_set_after_a_failed_attempt_is_kept(tmp_path, 
         assert world.rows("SELECT count(*) FROM snapshots WHERE pinned") == [(1,)]
         shadow.write(machine.root, shadow.hashed("set by the owner"))
         own = root_hash(machine)
+        if attempts == 3:
+            (tmp_path / "log_in").write_text("fail before")
+            assert (await world.until_over(await world.rebuild(host)))["outcome"] == "failed"
+            await world.power_off(machine)
+        operation = await world.rebuild(host)
+        if attempts == 3:
+            await world.until(host, "pxe_ready")
+            world.power_on(machine)
 
-        assert (await world.until_over(await world.rebuild(host)))["outcome"] == "done"
+        assert (await world.until_over(operation))["outcome"] == "done"
 
         assert root_hash(machine) == own
+
+
+async def test_a_forced_rebuild_saves_the_settings_although_the_web_shell_fails(tmp_path, monkeypatch):
+    async def fail(*_):
+        raise ClusterFailed("the shell has closed")
+
+    monkeypatch.setattr(root_shell, "run_as_root", fail)
+    async with open_world(tmp_path / "lab", nodes=2) as world:
+        _, host = await running_node(world)
+        assert "could not list the files" in (await refusal(world, host))["system"]
+
+        operation = await world.rebuild(host, force=host["hostname"])
+
+        await world.reported(operation, Event.SETTINGS_SAVED)
 
 
 async def test_without_an_ssh_key_root_keeps_its_password(tmp_path):

@@ -1,5 +1,7 @@
 """Reads the system that a rebuild erases, from the running node or from its configuration backup."""
 
+from contextlib import suppress
+
 from attrs import evolve, frozen
 
 from provd.domain.activity import Event
@@ -27,6 +29,7 @@ from provd.proxmox.context import OperationContext
 from provd.store.baremetal import installed_systems
 from provd.store.cluster import created_cluster
 from provd.store.database import Store
+from provd.store.host_os import config_backup
 
 
 @frozen
@@ -71,21 +74,38 @@ class SystemReader:
         old = own_part(await self.backup_files.open(backup))
         return old if backup.facts.cards is None else network.with_nics(old, backup.facts.cards)
 
-    async def read(self, node: str, password: Secret | None, detail: Detail = Detail.RUNNING) -> SystemFiles:
+    async def read(
+        self,
+        node: str,
+        password: Secret | None,
+        detail: Detail = Detail.RUNNING,
+        *,
+        needs_root_hash: bool = False,
+    ) -> SystemFiles:
         """Read the settings of a running node over SSH, or through the API if provd has no SSH key.
 
-        The caller sets the deadline. Raises `ClusterFailed`, `SshFailed` and `ProfileFailed`.
+        Through the API, root's password hash takes the node's shell, so it is read only with
+        `needs_root_hash`. The caller sets the deadline. Raises `ClusterFailed`, `SshFailed` and
+        `ProfileFailed`.
         """
         if self.admin.key is None:
             api = await self.connection.api_client(password)
             system = await read_report(api, node)
-            return (
-                await with_root_hash(api, node, system)
-                if api.is_root and detail is not Detail.FILES
-                else system
-            )
+            return await with_root_hash(api, node, system) if api.is_root and needs_root_hash else system
         async with self.admin.open_node(node) as session:
             return await read_settings(session.run, detail)
+
+    async def with_later_passwords(self, host: Host, backup: ConfigBackup, saved: SystemFiles) -> SystemFiles:
+        """Return `saved`, the system in `backup`, with the last password that the owner has given root since.
+
+        The owner may have changed it on a system that was only half restored, and that a later attempt has
+        saved. Raises `StoreError` and `ProfileFailed`.
+        """
+        for later in reversed(self.store.read(lambda db: config_backup.history(db, host.id))):
+            if later.id > backup.id and later.operation_id is not None:
+                with suppress(ContentDamaged):  # It must not keep the intact one from being restored.
+                    saved = self.with_newer_password(saved, await self.open(later))
+        return saved
 
     def with_newer_password(self, saved: SystemFiles, newer: SystemFiles) -> SystemFiles:
         """Return the `saved` system with the root password of a `newer` one, unless provd installed that."""

@@ -166,7 +166,7 @@ async def test_the_advised_command_chooses_a_backup_with_another_uid(site, monke
     site.view = evolve(site.view, cluster=cluster(3))
     backup, found = await with_new_uid(site)
     [words] = re.findall(r"`provd host guests (.*?)`", found.message)
-    task = {"vmid": 100, "name": "web", "message": found.message, "backup": None}
+    task = {"vmid": 100, "label": "CT 100 (web)", "message": found.message, "backup": None}
     client = Mock(**{"host.return_value": {"id": 1, "operation_id": None}})
     client.post.return_value = {
         "guests": [task | {"came_without": [], "replica_lacks": [], "backup_lacks": []}]
