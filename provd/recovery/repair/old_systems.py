@@ -197,7 +197,7 @@ def _accept_removal(context: Context, change: Change) -> None:
         way_back.forget(change.db, context.host_id)
         message = (
             f"{context.node} was removed from the cluster, so its old system cannot come back. To install "
-            f"it anew, run `provd host rebuild {context.operation.hostname}`"
+            f"it anew, copy what you need, and run `provd host rebuild {context.operation.hostname} --force`"
         )
         change.note(context.activity(Event.CLUSTER_LEFT, message, Level.WARNING))
 

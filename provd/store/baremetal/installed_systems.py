@@ -19,15 +19,18 @@ def may_have_been_used(db: Db, host: Host, at: datetime) -> bool | None:
     """Whether the host's present system may hold data at the time `at`.
 
     False: its installation has not finished, and nobody had time to use it. None: provd knows no system.
-    The system is found among the steps of operations, which are never pruned.
+    The log has the moment of each answer file. The steps of operations stay after the log is pruned.
     """
     if host.state is State.READY:
         return True
     begun = db.execute(
         """SELECT operation_id, steps.started_at, line FROM steps JOIN operations ON id = operation_id
-            WHERE host_id = ? AND steps.started_at NOTNULL
+            WHERE host_id = ?1 AND steps.started_at NOTNULL
               AND (name = 'install' OR (name = 'take_over' AND steps.outcome = 'done'))
-            ORDER BY operation_id DESC LIMIT 1""",
+           UNION ALL
+           SELECT operation_id, at, id FROM activity
+            WHERE host_id = ?1 AND operation_id NOTNULL AND after = 'installing' AND before IS NOT after
+           ORDER BY operation_id DESC LIMIT 1""",
         (host.id,),
     ).fetchone()
     installation = OperationId(begun["operation_id"] if begun is not None else 0)

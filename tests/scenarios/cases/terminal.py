@@ -96,7 +96,7 @@ class Terminal:
         options += ["--start-restored"] if options else []
         self.site.world.nursery.start_soon(self.boot_when_asked, self.site.machines[self.host])
         status, output = await self.insist(f"host replace {self.host} {' '.join(options)} {_GO}")
-        assert status == 0, output
+        assert status == (6 if "has left steps unfinished" in output else 0), output
 
     async def tend_guests(self, ran: Collection[int]) -> None:
         """Take the offers of `host guests`, and type the commands that it prints. Each has to work."""

@@ -59,6 +59,7 @@ async def test_a_script_learns_all_options_at_once_and_gets_the_new_password(tmp
         assert "--force" not in said
         assert "To keep the guests, add `--migrate-guests`." in said
         assert {"--migrate-guests", "--restart-guests"} <= set(options.split())
+        options += " --new-root-password --restore essentials"
         status, said = await terminal.run(f"host rebuild pve3 {options} --dry-run")
         assert status == 0
         assert "use --keep-root-password" in said

@@ -162,7 +162,7 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
         with trio.fail_after(TIMEOUT):
             await machine.wait_phase(Phase.IDLE)
         exactly(world, {"pve1": True, "pve2": True}, version=version + 1, kept=("pve3",))
-        await world.reported(operation, Event.CLUSTER_LEFT, "provd host rebuild pve3")
+        await world.reported(operation, Event.CLUSTER_LEFT, "provd host rebuild pve3 --force")
         assert (await world.host(host))["state"] == "failed"
         assert machine.wipes() == 0
         assert never_below_quorum(world) is True
@@ -170,7 +170,8 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
 
         refused = await world.call("POST", f"/api/hosts/{host['id']}/ready", expect=409)
         assert "it is not listed there. Repeat its rebuild, replacement" in refused["detail"]
-        again = await world.rebuild(host)
+        await world.call("POST", f"/api/hosts/{host['id']}/rebuild", expect=409)
+        again = await world.rebuild(host, force="pve3")
         await world.power_off(machine)
         world.power_on(machine)
         await done(world, again)

@@ -20,7 +20,7 @@ async def test_a_rollout_restores_the_node(tmp_path, bridge, adopt):
         links = world.cluster.read().nodes["pve3"].links
         if adopt:
             assert (await provd("host", "adopt", "pve3", "--yes", config=config)).status == 0
-        choice = ["--restore", "everything"] if adopt else []
+        choice = [] if adopt else ["--restore", "essentials"]
         started = await provd("cluster", "rebuild", *choice, "--yes", config=config)
         assert started.status == 0, started.err
         assert (CRON_JOB in started.err.partition("Archived")[2]) != adopt
@@ -35,10 +35,17 @@ async def test_a_rollout_restores_the_node(tmp_path, bridge, adopt):
 async def test_without_an_ssh_key_the_api_supplies_the_network(tmp_path):
     async with handmade(tmp_path, trusted=False) as (world, machine, host, files):
         path = f"/api/hosts/{host['id']}/rebuild?dry_run=true"
-        assert "snippets" in (await world.call("POST", path))["forecast"]["lost"][0]["names"]
+        [system] = [
+            check for check in (await world.call("POST", path))["checks"] if check["name"] == "system"
+        ]
+        assert system["result"] == "blocked"
+        assert SNIPPET in system["message"] + system["evidence"]
         clean = await world.call("POST", path, {"restore": "clean"})
-        assert [check["name"] for check in clean["checks"] if check["result"] == "blocked"] == ["links"]
-        operation = await world.rebuild(host)
+        assert [check["name"] for check in clean["checks"] if check["result"] == "blocked"] == [
+            "system",
+            "links",
+        ]
+        operation = await world.rebuild(host, force="pve3")
         await world.until(host, "pxe_ready")
         await world.power_off(machine)
         world.power_on(machine)

@@ -62,7 +62,9 @@ async def test_nothing_is_erased_that_has_outgrown_its_promised_archive(tmp_path
         with closing(sqlite3.connect(world.database, timeout=TIMEOUT)) as db, db:
             db.execute("UPDATE renewals SET window = ''")  # The window opens.
         await world.call("POST", f"{ROLLOUT}/resume")
-        assert "no longer has room for /srv/data" in (await until(world, "paused"))["paused"]
+        paused = (await until(world, "paused"))["paused"]
+        assert "erased without a copy" in paused
+        assert "/srv/data" in paused
 
         os.truncate(data, 1)
         rebuild = await world.rebuild(host)

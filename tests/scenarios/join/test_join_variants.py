@@ -62,7 +62,9 @@ async def test_a_node_is_rebuilt_with_ssh_key_and_token_only(tmp_path: Path) -> 
         present = await world.call("GET", f"/api/hosts/{host['id']}/present-options")
         assert present["problems"] == []
         await world.call("PATCH", f"/api/hosts/{host['id']}", {"options": present["options"]})
-        shown = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true")
+        shown = await world.call(
+            "POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true", {"restore": "essentials"}
+        )
         assert "/etc/cron.d/backup" in json.dumps(shown["forecast"]["archived"])
         world.database.with_name("archives.db").write_bytes(b"damaged" * 999)
         over = await world.until_over(await world.rebuild(host, restore="clean"))
@@ -71,7 +73,7 @@ async def test_a_node_is_rebuilt_with_ssh_key_and_token_only(tmp_path: Path) -> 
         assert world.node_states()["pve3"] is True
         assert "were not archived" in over["cause"]
         world.database.with_name("archives.db").unlink()
-        over = await world.until_over(await world.rebuild(host))
+        over = await world.until_over(await world.rebuild(host, restore="essentials"))
         assert over["outcome"] == "done", await world.messages(over)
         assert world.node_states() == {"pve1": True, "pve2": True, "pve3": True}
         assert machine.wipes() == 1

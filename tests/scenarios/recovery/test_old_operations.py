@@ -118,7 +118,7 @@ async def test_each_old_state_of_a_rebuild_is_compared_with_the_cluster(tmp_path
         await follow(world, advice, "cancel", "--yes")
         instead = await world.call("POST", f"{path}/replace?dry_run=true", {"old_system_is_off": True})
         assert [check for check in instead["checks"] if check["result"] not in ("ok", "warning")] == []
-        operation = await world.rebuild(host)
+        operation = await world.rebuild(host, force="pve3")  # provd cannot read a system that is off.
         world.power_on(machine)
         over = await world.until_over(operation)
         assert over["outcome"] == "done"
