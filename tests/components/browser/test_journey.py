@@ -161,7 +161,7 @@ def test_a_profile_is_applied_again(trusted: Homelab, visit: Visit) -> None:
     choose(page, "Apply profile…")
     page.get_by_role("dialog").get_by_role("button", name="Apply profile").click()
     page.wait_for_url("**/ops/2")
-    expect(word(page.locator("#outcome"), "done")).to_be_visible()
+    expect(word(page.locator("#outcome"), "failed")).to_be_visible()
     compare(page)
     expect(page.get_by_role("region", name="Steps")).to_contain_text("no-such-package")
     page.get_by_role("button", name="Apply the profile").click()

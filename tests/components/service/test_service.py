@@ -184,7 +184,7 @@ def run_doctor(machine: Container) -> None:
 
 def start_rebuild(machine: Container) -> None:
     machine.run("provd", "host", "register", MAC, "--type", "compute", "--name", "pve1")
-    machine.run("provd", "host", "rebuild", "pve1", "--yes")
+    machine.run("provd", "host", "rebuild", "pve1", "--disk", "S6B0NX000101", "--yes")
     assert is_offered_the_installer(machine)
 
 

@@ -52,7 +52,9 @@ async def test_a_request_from_another_network_card_gets_no_answer(tmp_path: Path
             await appears(daemon, log, r"listening on")
             operator = ("-H", f"Authorization: Bearer {TOKEN}")
             local = f"http://127.0.0.1:{PORT}"
-            status, text = send(provd, f"{local}/api/hosts", {"mac": MAC, "server_type": "nuc"}, *operator)
+            options = {"disks": [nuc(MAC, "10.78.0.7").disks[0].serial]}
+            host = {"mac": MAC, "server_type": "nuc", "options": options}
+            status, text = send(provd, f"{local}/api/hosts", host, *operator)
             assert status == 201, text
             status, text = send(provd, f"{local}/api/hosts/1/rebuild", {}, *operator)
             assert status == 202, text

@@ -29,7 +29,7 @@ def test_erases_only_the_disks_that_provd_names(machine: Machine) -> None:
     assert provd.last == {"sda": "erased 100 overwrite"}
     assert provd.machine["dmi"]["system"]["serial"] == "G6 TN"
     assert provd.machine["network_interfaces"] == [
-        {"link": "eth0", "mac": "02:00:00:00:00:01", "volatile": True, "carrier": False}
+        {"link": "eth0", "mac": "02:00:00:00:00:01", "volatile": True, "driver": "", "carrier": False}
     ]
     assert provd.machine["disks"][0] == {
         "device": "/dev/sda",

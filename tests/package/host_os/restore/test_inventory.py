@@ -129,7 +129,7 @@ async def test_a_large_directory_hides_nothing_that_guests_use(old):
         old.add(f"srv/all/mail/{number}", "x")
     for path in (
         "photos/1",
-        "pve/dump/a.vma",
+        "pve/dump/vzdump-qemu-7-2026_01_04-16_30_00.vma",
         "pve/images/100/vm-100-disk-0.raw",
         "pve/images/7/vm-7-disk-0.raw",
     ):
@@ -138,7 +138,7 @@ async def test_a_large_directory_hides_nothing_that_guests_use(old):
     assert {item.title: (*item.names, item.breaks) for item in found.lost if not item.is_usual} == {
         coverage.DATA: ("/srv/all/mail/", False),
         coverage.MOUNTED: ("/srv/all/photos/1", True),
-        "backups": ("/srv/all/pve/dump/a.vma", True),
+        "backups": ("/srv/all/pve/dump/vzdump-qemu-7-2026_01_04-16_30_00.vma", True),
         "disks that none of its guests uses": ("/srv/all/pve/images/7/vm-7-disk-0.raw", False),
     }
     assert names(found.comes_back)[coverage.GUEST_DISKS] == ("/srv/all/pve/images/100/vm-100-disk-0.raw",)
@@ -218,7 +218,7 @@ async def test_a_directory_that_cannot_be_listed_leaves_no_snapshot(old, path, f
 
 async def test_a_disk_that_was_not_listed_in_time_blocks(old):
     old.program("timeout", 'case "$*" in "15 find "*) exit 124;; esac; exec /usr/bin/timeout "$@"')
-    [item] = [item for item in (await old.forecast()).lost if item.breaks]
+    [item] = [item for item in (await old.forecast()).lost if item.blocks]
     assert "could not list in time" in item.title
 
 
