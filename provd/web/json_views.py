@@ -128,7 +128,7 @@ class WaitRequestView(TypedDict):
 
 class WaitView(TypedDict):
     reason: WaitReason
-    """The same as the host's `attention`. Only `late` and `blocked` can end by themselves."""
+    """The host's `attention`, or a more exact word. Only `late` and `blocked` can end by themselves."""
     message: str
     request: WaitRequestView | None
     """The request that answers. null: the remedy in `message` is at the machine or in the cluster."""

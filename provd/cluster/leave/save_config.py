@@ -85,7 +85,13 @@ async def _take(context: Context) -> str:
         """Store the files and Ceph services of the backup, pin the one to restore, and log it."""
         config_backup.set_tree(change.db, own.id, tree)
         for backup in (own, source):
-            config_backup.set_facts(change.db, backup.id, evolve(backup.facts, ceph=ceph))
+            facts = evolve(
+                backup.facts,
+                ceph=ceph,
+                keep_root_password=pinned.facts.keep_root_password,
+                is_password_chosen=pinned.facts.is_password_chosen,
+            )
+            config_backup.set_facts(change.db, backup.id, facts)
         config_backup.pin(change.db, context.host_id, source.id)
         change.note(context.activity(Event.SETTINGS_SAVED, saved))
 

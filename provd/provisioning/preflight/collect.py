@@ -26,6 +26,7 @@ from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import Host, HostId
 from provd.domain.provisioning.boot_mode import BootChoice, BootMode
+from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.host_os.profile.apply import HostProfiles
@@ -42,6 +43,7 @@ from provd.provisioning.preflight.fact_groups import (
 )
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.install_facts import InstallFactsReader
+from provd.provisioning.preflight.known_system import known_system
 from provd.provisioning.preflight.new_node_facts import NewNodeReader
 from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.other_boot_servers import OtherBootServers
@@ -52,7 +54,7 @@ from provd.proxmox.api.client import LoginRefused
 from provd.proxmox.read.node.machine import Machine
 from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.store import hosts, images, operations, unfinished_steps
-from provd.store.baremetal import boot_consents, hardware, identities, installed_systems
+from provd.store.baremetal import boot_consents, hardware, identities
 from provd.store.cluster import nodes as stored_nodes
 from provd.store.database import Db, Store, now
 from provd.store.images import Image
@@ -284,34 +286,42 @@ class Preflight:
     ) -> RebuildFacts:
         """Build a host's basic `RebuildFacts` from the database, the configuration and a finished `survey`.
 
-        `future` replaces the stored host, and `disks` its configured disks. If `drain` is None, the
-        configuration decides.
+        `future` replaces the stored host, and `disks` its configured disks. A repeated installation keeps its
+        disks. If `drain` is None, the configuration decides.
         """
         host = future or hosts.get(db, host_id)
+        server_type = self._server_types.of(host)
+        plan = plan_or_reason(self._config, server_type, host)
+        configured = plan.disks if isinstance(plan, InstallPlan) else ()
+        known = known_system(db, host, now(), configured, disks)
+        machine = report.hardware if (report := hardware.get(db, host_id)) is not None else None
+        if known.repetition is not None and future is None:
+            disks = known.repetition.names
+            if machine is not None and known.repetition.disks is not None:
+                machine = evolve(machine, disks=known.repetition.disks)
         if disks:
             host = evolve(host, options=evolve(host.options, disks=disks))
-        server_type = self._server_types.of(host)
+            plan = plan_or_reason(self._config, server_type, host)
         product = self._server_types.product_of(host)
         image = images.default(db, product)
         installer_url = self._config.proxmox.installer_url
         release = image.release if image else None
         boot_mode = self._boot_mode(image, self._server_types.boot_choice(host))
         is_live_stuck = boot_mode is BootMode.LIVE and image is not None and self._is_live_stuck(host, image)
-        report = hardware.get(db, host_id)
         credentials = self._access.credentials
         return RebuildFacts(
             at=now(),
             host=host,
             server_type=server_type,
             product=product,
-            plan=plan_or_reason(self._config, server_type, host),
+            plan=plan,
             profile=HostProfiles(self._server_types).of(host),
             ssh=self._config.ssh,
             inventory=self._config.infrastructure,
             known_machine=identities.get(db, host_id).known,
             is_machine_confirmed=identities.get(db, host_id).confirmed,
             confirms_new_machines=self._config.identity is NewMachines.CONFIRM,
-            hardware=report.hardware if report is not None else None,
+            hardware=machine,
             survey=survey,
             away=Away.read(db),
             last_guests=self.last_guests(host.hostname),
@@ -340,7 +350,7 @@ class Preflight:
             old_system=OldSystemFacts(
                 awaits_old_system=unfinished_steps.RETURN_OLD_SYSTEM in unfinished_steps.steps(db, host_id),
                 has_only_failed_installations=operations.has_only_failed_installations(db, host_id),
-                may_have_been_used=installed_systems.may_have_been_used(db, host, now()),
+                known=known,
             ),
             pxe=PxeFacts(
                 network_confirmed=self._config.network_confirmed,
@@ -351,7 +361,9 @@ class Preflight:
             addressing=AddressFacts(
                 others=tuple(_as_other_host(other) for other in hosts.everyone(db) if other.id != host_id)
             ),
-            choices=RebuildChoices(drain=self._config.proxmox.drain if drain is None else drain),
+            choices=RebuildChoices(
+                drain=self._config.proxmox.drain if drain is None else drain, configured_disks=configured
+            ),
         )
 
     async def _find_unknown_system(self, facts: RebuildFacts, lookup: Lookup) -> str:

@@ -26,6 +26,7 @@ from provd.host_os.restore.plan import RestorePlan
 from provd.host_os.restore.preview import PreviewItem, RestorePreview
 from provd.provisioning.preflight.address_conflicts import AddressConflict
 from provd.provisioning.preflight.first_network import simplest_uplinks
+from provd.provisioning.preflight.known_system import KnownSystem
 from provd.proxmox.read.node.risks import Risks
 
 
@@ -156,6 +157,8 @@ class RebuildChoices:
     """Whether the node gets a new disk or machine, and keeps its system until then."""
     is_addition: bool = False
     """Whether a system that the owner has installed becomes a new node."""
+    configured_disks: tuple[str, ...] = ()
+    """The disks that the host's settings name. The plan has others if the request or a repetition does."""
     is_rehearsal: bool = False
     is_replacement: bool = False
     vouches_for_machine: bool = False
@@ -235,8 +238,7 @@ class OldSystemFacts:
     """What the machine has run so far, and what is at risk on it."""
 
     has_only_failed_installations: bool = False
-    may_have_been_used: bool | None = None
-    """Whether its system was ever ready or in a cluster. False: it is unfinished. None: provd knows none."""
+    known: KnownSystem = Factory(KnownSystem)
     answers_offline: bool = False
     """Whether its node is offline in the cluster, but answers over SSH."""
     unsaved: Sequence[PreviewItem] | NoAnswer = ()

@@ -1,29 +1,35 @@
 """What provd knows about the systems that it has installed."""
 
-from datetime import datetime, timedelta
+from collections.abc import Sequence
+from datetime import datetime
 from hashlib import sha256
 
+from attrs import frozen
+
+from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.wipe import DiskState
 from provd.domain.hosts import Host, OperationId
-from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
-from provd.store import operations
-from provd.store.baremetal import disk_selections, wipes
-from provd.store.database import Db, timestamp
-
-UNUSED_FOR = timedelta(days=1)
-"""How long a system that was installed, but not set up, counts as unused."""
+from provd.store.baremetal import wipes
+from provd.store.database import Db, parse_timestamp, timestamp
 
 
-def may_have_been_used(db: Db, host: Host, at: datetime) -> bool | None:
-    """Whether the host's present system may hold data at the time `at`.
+@frozen
+class Installation:
+    """An operation that has sent an answer file, or has taken over a system."""
 
-    False: its installation has not finished, and nobody had time to use it. None: provd knows no system.
+    operation_id: OperationId
+    started_at: datetime
+    line: int
+    """The line of the log at which it began."""
+
+
+def last_installation(db: Db, host: Host) -> Installation | None:
+    """Return the host's last installation, or None.
+
     The log has the moment of each answer file. The steps of operations stay after the log is pruned.
     """
-    if host.state is State.READY:
-        return True
-    begun = db.execute(
+    row = db.execute(
         """SELECT operation_id, steps.started_at, line FROM steps JOIN operations ON id = operation_id
             WHERE host_id = ?1 AND steps.started_at NOTNULL
               AND (name = 'install' OR (name = 'take_over' AND steps.outcome = 'done'))
@@ -33,17 +39,14 @@ def may_have_been_used(db: Db, host: Host, at: datetime) -> bool | None:
            ORDER BY operation_id DESC LIMIT 1""",
         (host.id,),
     ).fetchone()
-    installation = OperationId(begun["operation_id"] if begun is not None else 0)
-    if _is_erased(db, host, installation):
+    if row is None:
         return None
-    if begun is None:
-        is_new = host.state is State.REGISTERED or operations.has_only_failed_installations(db, host.id)
-        return None if is_new and not _was_node(db, host) else True
-    is_old: bool = begun["started_at"] < timestamp(at - UNUSED_FOR)
-    return is_old or _was_set_up(db, host, installation, begun["line"] or 0)
+    return Installation(
+        OperationId(row["operation_id"]), parse_timestamp(row["started_at"]), row["line"] or 0
+    )
 
 
-def _was_node(db: Db, host: Host) -> bool:
+def was_node(db: Db, host: Host) -> bool:
     """Whether provd has read or watched the host as a node, which the cluster may have removed since."""
     found = db.execute(
         """SELECT 1 FROM snapshots WHERE host_id = ?1
@@ -53,26 +56,29 @@ def _was_node(db: Db, host: Host) -> bool:
     return host.layout is not None or found.fetchone() is not None
 
 
-def _was_set_up(db: Db, host: Host, installation: OperationId, line: int) -> bool:
-    """Whether the host has joined or was ready since an installation, which began at that line of the log."""
+def was_set_up(db: Db, host: Host, installation: Installation) -> bool:
+    """Whether the host has joined, was ready, or has run as a node since an installation."""
     found = db.execute(
         """SELECT 1 FROM steps JOIN operations ON id = operation_id
             WHERE host_id = ?1 AND id >= ?2 AND name = 'join' AND steps.outcome = 'done'
            UNION ALL SELECT 1 FROM activity WHERE host_id = ?1 AND id > ?3 AND after = 'ready'""",
-        (host.id, installation, line),
+        (host.id, installation.operation_id, installation.line),
     )
-    return found.fetchone() is not None
+    return found.fetchone() is not None or _has_run_since(db, host, timestamp(installation.started_at))
 
 
-def _is_erased(db: Db, host: Host, installation: OperationId) -> bool:
-    """Whether a wipe after an installation has erased its disks, or all internal ones."""
-    selection = disk_selections.find(db, installation)
-    system = [disk.serial for disk in selection.erased] if selection is not None else []
+def is_erased(db: Db, host: Host, installation: Installation | None, system_disks: Sequence[Disk]) -> bool:
+    """Whether a wipe has erased these disks, or all internal ones, since the host last had a system."""
+    since = installation.operation_id if installation is not None else OperationId(0)
+    system = [disk.serial for disk in system_disks]
     rows = db.execute(
-        "SELECT id FROM operations WHERE host_id = ? AND id > ? AND kind = ? AND outcome = 'done'",
-        (host.id, installation, Kind.WIPE),
+        """SELECT id, finished_at FROM operations
+            WHERE host_id = ? AND id > ? AND kind = ? AND outcome = 'done'""",
+        (host.id, since, Kind.WIPE),
     )
-    for wipe in filter(None, (wipes.find(db, row["id"]) for row in rows.fetchall())):
+    for row in rows.fetchall():
+        if (wipe := wipes.find(db, row["id"])) is None or _has_run_since(db, host, row["finished_at"]):
+            continue
         kept = wipe.in_state(DiskState.KEPT)
         if any(disk.serial in system for disk in kept):
             continue
@@ -80,6 +86,16 @@ def _is_erased(db: Db, host: Host, installation: OperationId) -> bool:
         if all(disk.usb for disk in kept) or (system and erased.issuperset(system)):
             return True
     return False
+
+
+def _has_run_since(db: Db, host: Host, moment: str) -> bool:
+    """Whether the host became ready after that moment, or provd has backed up its configuration."""
+    found = db.execute(
+        """SELECT 1 FROM snapshots WHERE host_id = ?1 AND operation_id IS NULL AND taken_at > ?2
+           UNION ALL SELECT 1 FROM activity WHERE host_id = ?1 AND after = 'ready' AND at > ?2""",
+        (host.id, moment),
+    )
+    return found.fetchone() is not None
 
 
 def note_root_hash(db: Db, password_hash: str) -> None:

@@ -1,7 +1,6 @@
 """What a rebuild does with an empty request: it keeps all that it can, and refuses to lose the rest."""
 
 import re
-from datetime import timedelta
 
 import pytest
 import trio
@@ -9,15 +8,11 @@ import trio
 from deploy.lab.cluster.node import shadow
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.data_disks import Kind, read_data, write_data
-from deploy.lab.machine.hardware import gpu_node
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed
 from provd.domain.lifecycle import State
 from provd.host_os.config_backup.archives import Archives
 from provd.proxmox.api import root_shell
-from provd.store import hosts
-from provd.store.baremetal.installed_systems import may_have_been_used
-from provd.store.database import now
 from provd.store.host_os.archives import has_any
 from scenarios.steps import faults
 from support.daemon.command import provd
@@ -201,45 +196,6 @@ async def test_a_backup_that_is_written_during_the_rebuild_stops_it(tmp_path):
         assert world.node_states()["pve3"]
 
 
-@pytest.mark.parametrize("state", [State.INSTALLING, State.FIRST_BOOT])
-async def test_a_system_that_was_not_set_up_counts_as_unused_for_a_day(world, state):
-    machine = world.machine()
-    await world.start()
-    host = await world.register(machine, options={"cluster": "none"})
-    operation = await world.rebuild(host)
-    world.power_on(machine)
-    await world.hold_at(machine, host, state)
-    await world.call("POST", f"/api/operations/{operation['id']}/cancel")
-    world.release()
-    await world.until_over(operation)
-
-    def is_used_after(hours):
-        at = now() + timedelta(hours=hours)
-        return world.daemon.parts.store.read(lambda db: may_have_been_used(db, hosts.get(db, host["id"]), at))
-
-    assert (is_used_after(23), is_used_after(25)) == (False, True)
-    await world.daemon.parts.store.write(lambda db: db.execute("DELETE FROM activity"))
-    assert is_used_after(25)
-
-
-@pytest.mark.parametrize(("erased", "is_blocked"), [(1, True), (0, False)], ids=["data disk", "system disk"])
-async def test_only_the_erasure_of_its_disk_ends_the_protection_of_a_system(world, erased, is_blocked):
-    machine = world.machine(hardware=gpu_node("02:00:00:00:01:01", "127.77.1.1"))
-    serials = [disk.serial for disk in machine.hardware.disks]
-    await world.start()
-    host = await world.register(machine, options={"cluster": "none", "disks": serials[:1]})
-    operation = await world.rebuild(host)
-    world.power_on(machine)
-    assert (await world.until_over(operation))["outcome"] == "done"
-    await world.power_off(machine)
-    body = {"hostname": host["hostname"], "disks": [serials[erased]]}
-    wipe = await world.call("POST", f"/api/hosts/{host['id']}/wipe", body, expect=202)
-    world.power_on(machine)
-    assert (await world.until_over(wipe))["outcome"] == "done"
-
-    await world.call("POST", f"/api/hosts/{host['id']}/rebuild", {}, expect=409 if is_blocked else 202)
-
-
 @pytest.mark.parametrize("attempts", [2, 3])
 async def test_a_password_that_was_set_after_a_failed_attempt_is_kept(tmp_path, monkeypatch, attempts):
     async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
@@ -260,6 +216,21 @@ async def test_a_password_that_was_set_after_a_failed_attempt_is_kept(tmp_path, 
             world.power_on(machine)
 
         assert (await world.until_over(operation))["outcome"] == "done"
+
+        assert root_hash(machine) == own
+
+
+async def test_the_password_is_kept_if_the_backup_of_an_earlier_attempt_is_unusable(tmp_path, monkeypatch):
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
+        patch_daemons(monkeypatch, faults.install, tmp_path)
+        machine, host = await running_node(world)
+        (tmp_path / "restore_services").write_text("fail before")
+        await world.until_over(await world.rebuild(host))
+        await world.daemon.parts.store.write(lambda db: db.execute("UPDATE snapshots SET tree_id = NULL"))
+        shadow.write(machine.root, shadow.hashed("set by the owner"))
+        own = root_hash(machine)
+
+        assert (await world.until_over(await world.rebuild(host)))["outcome"] == "done"
 
         assert root_hash(machine) == own
 

@@ -58,9 +58,9 @@ def _data_on(facts: RebuildFacts, disk: Disk) -> tuple[Content, ...]:
 
 def _of_old_system(facts: RebuildFacts) -> tuple[Content, ...]:
     """Return what an inspection may find of the host's known system, which other checks cover."""
-    if facts.old_system.may_have_been_used is False and not facts.is_running_node:
+    if facts.old_system.known.is_unused and not facts.is_running_node:
         return (OWN_ROOT_POOL,)
-    is_known = facts.cluster_node is not None or facts.old_system.may_have_been_used
+    is_known = facts.cluster_node is not None or facts.old_system.known.may_have_been_used
     return (OWN_ROOT_POOL, GUEST_VOLUMES) if is_known or facts.old_system.unknown_system_address else ()
 
 
@@ -69,7 +69,7 @@ def guarded_selection(facts: RebuildFacts) -> DiskSelection:
 
     It makes the rebuild wait if the inspection finds data on them that these checks have not seen.
     """
-    selection = facts.disk_selection
+    selection = evolve(facts.disk_selection, configured=facts.choices.configured_disks)
     accepted = _of_old_system(facts)
     is_system = bool(selection.chosen) and all(disk.system for disk in selection.chosen)
     if is_system and GUEST_VOLUMES in accepted:

@@ -24,7 +24,7 @@ def has_unread_system(facts: RebuildFacts) -> bool:
     old = facts.old_system
     if facts.is_running_node or old.awaits_old_system or facts.manual_install is not None:
         return False
-    return facts.cluster_node is not None if old.may_have_been_used is None else old.may_have_been_used
+    return old.known.may_have_been_used or (facts.cluster_node is not None and not old.known.is_unused)
 
 
 def system(facts: RebuildFacts) -> Check | None:

@@ -26,8 +26,11 @@ from provd.domain.lifecycle import State
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.host_os.restore.preview import PreviewItem
 from provd.provisioning.preflight.checks.disk_data import guarded_selection
+from provd.provisioning.preflight.known_system import NEW, USED, KnownSystem, Repetition
 from provd.provisioning.preflight.run import run_checks
 
+UNFINISHED = KnownSystem(repetition=Repetition(names=("S6B0001",)))
+FAILED_LONG_AGO = KnownSystem(repetition=Repetition(names=("S6B0001",), is_recent=False))
 OLD_PVE = ("partitions", "vfat", "LVM2_member pve")
 WITH_GUESTS = (*OLD_PVE, "guest_volumes")
 TANK = ("partitions", "zfs_member tank")
@@ -65,15 +68,15 @@ def nvme(signatures):
     return LiveDisk(device="/dev/nvme0n1", signatures=signatures, **about).disk
 
 
-def machine(name="/dev/nvme0n1", *, known=None, mode=BootMode.LIVE, used=None):
+def machine(name="/dev/nvme0n1", *, known=None, mode=BootMode.LIVE, system=NEW):
     """The facts of a host outside the cluster."""
     return with_facts(
         GOOD,
-        host=host(hostname="new", state=State.REGISTERED if used is None else State.FAILED, ip=None),
+        host=host(hostname="new", state=State.REGISTERED if system is NEW else State.FAILED, ip=None),
         plan=evolve(GOOD.plan, disks=(name,)),
         hardware=known and evolve(HARDWARE, disks=(known,)),
         boot_mode=mode,
-        may_have_been_used=used,
+        known=system,
     )
 
 
@@ -145,7 +148,7 @@ def test_a_disk_that_the_live_system_has_missed_waits_for_the_owner():
 @pytest.mark.parametrize("name", ["/dev/nvme0n1", "S6B0001"])
 def test_an_unfinished_installation_is_repeated_unless_it_has_got_guests(name):
     """A command and the dialog send the serial number by themselves."""
-    facts = machine(name, used=False, known=evolve(nvme(None), system=True))
+    facts = machine(name, system=UNFINISHED, known=evolve(nvme(None), system=True))
 
     assert not blockers(facts)
     assert not after_inspection(facts, OLD_PVE).question
@@ -153,9 +156,17 @@ def test_an_unfinished_installation_is_repeated_unless_it_has_got_guests(name):
     assert "volumes of guests" in after_inspection(facts, WITH_GUESTS).question
 
 
+def test_a_pool_is_not_that_of_an_installer_which_failed_long_ago():
+    facts = machine(system=FAILED_LONG_AGO)
+
+    assert not blockers(facts)
+    assert not after_inspection(facts, OLD_PVE).question
+    assert "rpool" in after_inspection(facts, ROOT_POOL).question
+
+
 @pytest.mark.parametrize("known", [None, evolve(nvme(None), system=True)])
 def test_a_used_host_outside_the_cluster_blocks_and_its_override_is_enough(known):
-    facts = machine(used=True, known=known)
+    facts = machine(system=USED, known=known)
 
     assert blockers(facts) == {"system"}
     assert not found(facts, "system").final
@@ -163,7 +174,7 @@ def test_a_used_host_outside_the_cluster_blocks_and_its_override_is_enough(known
 
 
 def test_the_override_of_a_system_gives_up_no_data_pool():
-    assert "tank" in after_inspection(machine(used=True), TANK).question
+    assert "tank" in after_inspection(machine(system=USED), TANK).question
 
 
 def test_an_offline_node_blocks_and_points_to_a_replacement():
@@ -171,7 +182,8 @@ def test_an_offline_node_blocks_and_points_to_a_replacement():
 
     assert check.result is Result.UNKNOWN
     assert "`provd host replace pve3`" in check.advice
-    assert found(with_facts(lab(5, 3), may_have_been_used=False), "system") is None
+    assert found(with_facts(lab(5, 3), known=UNFINISHED), "system") is None
+    assert found(with_facts(lab(5, 3), known=FAILED_LONG_AGO), "system").blocks
 
 
 def test_a_disk_that_a_running_node_uses_is_not_erased_with_its_system():
