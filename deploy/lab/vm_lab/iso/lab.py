@@ -152,7 +152,8 @@ def write_configuration(state: TrialState, options: Options, lab: IsoLab, *, has
     kernel_arguments = ["console=tty0", "console=ttyS0,115200"]
     if not has_kvm:
         document["deadlines"] = EMULATION_DEADLINES
-        kernel_arguments.append("mitigations=off")
+        # With random addresses, QEMU translates the code of each new process again.
+        kernel_arguments += ["mitigations=off", "norandmaps"]
     server_type = {
         "display_name": "Virtual machine",
         "boot_disk": BOOT_DISK,

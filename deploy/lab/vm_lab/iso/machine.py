@@ -1,5 +1,6 @@
 """A blank virtual machine for a Proxmox ISO: UEFI with its own boot order, a screen, and two NVMe disks."""
 
+import os
 import shutil
 import socket
 from contextlib import suppress
@@ -137,10 +138,12 @@ class BlankMachine(QemuMachine):
 
     def _command(self, monitor_fd: int) -> list[str]:
         identity = f"manufacturer=provd,product=Trial machine,serial={self.serial},uuid={self.uuid}"
+        # An emulated processor spins while it waits for another one that has no core.
+        processors = 2 if self.has_kvm or len(os.sched_getaffinity(0)) >= 4 else 1
         disk = "if=none,cache=unsafe,discard=unmap"
         return [
             *("qemu-system-x86_64", "-nodefaults", "-machine", "q35", *(KVM if self.has_kvm else EMULATION)),
-            *("-smp", "2", "-m", f"{INSTALLER_MEMORY // GIB}G", "-smbios", f"type=1,{identity}"),
+            *("-smp", str(processors), "-m", f"{INSTALLER_MEMORY // GIB}G", "-smbios", f"type=1,{identity}"),
             *self.common_arguments(),
             *self.uefi_arguments(),
             *("-chardev", f"socket,id=monitor,fd={monitor_fd}", "-mon", "chardev=monitor,mode=control"),

@@ -24,17 +24,20 @@ EXPECTED = {
     Event.ALERT_WORSE: "",
 }
 """The events of a healthy run's warnings, each with the words that its message has to have."""
+SLOW = (
+    (Event.BOOT_MISSING_HOP, "The installer has begun to write the disk, but has not reported its end"),
+    (Event.BOOT_MISSING_HOP, "the new system has not called"),
+    (Event.HOST_DIFFERS, "with the other nodes: no response within"),
+)
+"""What emulated machines cause when they share few cores. If one is really stuck, its step fails."""
 PAGE = 1000
-
-
-def is_expected(row: Json) -> bool:
-    return row["event"] in EXPECTED and EXPECTED[row["event"]] in row["message"]
 
 
 @define(eq=False)
 class ProvdWarnings:
     provd: Provd
     timeline: Timeline
+    is_emulated: bool = False
     rows: list[Json] = field(factory=list)
     _last_row: int = 0
 
@@ -58,14 +61,20 @@ class ProvdWarnings:
     async def check(self) -> None:
         """Raise `Failed` if provd has logged one that a healthy run does not have."""
         await self.read()
-        if unexpected := [_text(row) for row in self.rows if not is_expected(row)]:
+        if unexpected := [_text(row) for row in self.rows if not self._is_expected(row)]:
             raise Failed(f"provd has logged an unexpected warning: {unexpected[0]}")
 
     @property
     def summary(self) -> list[str]:
         """Lines for the verdict, with each message once."""
-        lines = (f"  {'expected' if is_expected(row) else 'UNEXPECTED'}: {_text(row)}" for row in self.rows)
+        lines = (
+            f"  {'expected' if self._is_expected(row) else 'UNEXPECTED'}: {_text(row)}" for row in self.rows
+        )
         return ["provd's warnings in this run:", *dict.fromkeys(lines)] if self.rows else []
+
+    def _is_expected(self, row: Json) -> bool:
+        expected = (*EXPECTED.items(), *(SLOW if self.is_emulated else ()))
+        return any(row["event"] == event and words in row["message"] for event, words in expected)
 
 
 def _text(row: Json) -> str:

@@ -49,7 +49,7 @@ class Trial:
 
     @warnings.default
     def _no_warnings(self) -> ProvdWarnings:
-        return ProvdWarnings(self.lab.provd, self.timeline)
+        return ProvdWarnings(self.lab.provd, self.timeline, is_emulated=not self.has_kvm)
 
     @property
     def _owner(self) -> Owner:
