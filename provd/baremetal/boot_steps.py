@@ -48,9 +48,12 @@ def _wait_while(name: str, state: State) -> Step:
 
 
 async def _install(context: Context) -> None:
-    """Wait until the installer has finished, then save the selected disks as an option of the host."""
-    await context.services[HostDeadlines].wait_while(context.host_id, State.INSTALLING)
+    """Save the selected disks as an option of the host, and wait until the installer has finished.
+
+    If it fails, the repetition must not take a disk that the owner has just spared.
+    """
     await context.app_state.change(partial(_remember_disks, context))
+    await context.services[HostDeadlines].wait_while(context.host_id, State.INSTALLING)
 
 
 def _remember_disks(context: Context, change: Change) -> None:

@@ -71,8 +71,6 @@ class DiskList:
 class DiskSelection:
     names: tuple[str, ...]
     """The disks as the plan named them when the rebuild started."""
-    configured: tuple[str, ...] = ()
-    """The disks that the host's settings named then. A request or a repetition can have other `names`."""
     chosen: tuple[Disk, ...] = ()
     """The disks to erase. Only an operator changes them.
 

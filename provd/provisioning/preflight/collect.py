@@ -286,28 +286,24 @@ class Preflight:
     ) -> RebuildFacts:
         """Build a host's basic `RebuildFacts` from the database, the configuration and a finished `survey`.
 
-        `future` replaces the stored host, and `disks` its configured disks. A repeated installation keeps its
-        disks. If `drain` is None, the configuration decides.
+        `future` replaces the stored host, and `disks` its configured disks. If `drain` is None, the
+        configuration decides.
         """
         host = future or hosts.get(db, host_id)
-        server_type = self._server_types.of(host)
-        plan = plan_or_reason(self._config, server_type, host)
-        configured = plan.disks if isinstance(plan, InstallPlan) else ()
-        known = known_system(db, host, now(), configured, disks)
-        machine = report.hardware if (report := hardware.get(db, host_id)) is not None else None
-        if known.repetition is not None and future is None:
-            disks = known.repetition.names
-            if machine is not None and known.repetition.disks is not None:
-                machine = evolve(machine, disks=known.repetition.disks)
         if disks:
             host = evolve(host, options=evolve(host.options, disks=disks))
-            plan = plan_or_reason(self._config, server_type, host)
+        server_type = self._server_types.of(host)
         product = self._server_types.product_of(host)
         image = images.default(db, product)
         installer_url = self._config.proxmox.installer_url
         release = image.release if image else None
         boot_mode = self._boot_mode(image, self._server_types.boot_choice(host))
         is_live_stuck = boot_mode is BootMode.LIVE and image is not None and self._is_live_stuck(host, image)
+        plan = plan_or_reason(self._config, server_type, host)
+        known = known_system(db, host, now(), plan.disks if isinstance(plan, InstallPlan) else ())
+        machine = report.hardware if (report := hardware.get(db, host_id)) is not None else None
+        if machine is not None and known.disks is not None and future is None:
+            machine = evolve(machine, disks=known.disks)
         credentials = self._access.credentials
         return RebuildFacts(
             at=now(),
@@ -361,9 +357,7 @@ class Preflight:
             addressing=AddressFacts(
                 others=tuple(_as_other_host(other) for other in hosts.everyone(db) if other.id != host_id)
             ),
-            choices=RebuildChoices(
-                drain=self._config.proxmox.drain if drain is None else drain, configured_disks=configured
-            ),
+            choices=RebuildChoices(drain=self._config.proxmox.drain if drain is None else drain),
         )
 
     async def _find_unknown_system(self, facts: RebuildFacts, lookup: Lookup) -> str:

@@ -93,8 +93,8 @@ class Restoration:
     """How to give the archive more room by deleting another one, if that helps."""
     is_last_node: bool = False
     """Whether an unfinished operation brings the host back with the saved configuration of its cluster."""
-    released_disks: tuple[str, ...] = ()
-    """The names of the system disks with which an unfinished rebuild has passed the ok-to-stop gate."""
+    released_disks: Sequence[tuple[str, ...]] = ()
+    """The sets of system disks with which an unfinished rebuild has passed the ok-to-stop gate."""
 
     @property
     def keeps_root_password(self) -> bool:
@@ -157,8 +157,6 @@ class RebuildChoices:
     """Whether the node gets a new disk or machine, and keeps its system until then."""
     is_addition: bool = False
     """Whether a system that the owner has installed becomes a new node."""
-    configured_disks: tuple[str, ...] = ()
-    """The disks that the host's settings name. The plan has others if the request or a repetition does."""
     is_rehearsal: bool = False
     is_replacement: bool = False
     vouches_for_machine: bool = False

@@ -1,6 +1,7 @@
 """Reads the system that a rebuild would restore, and adds it to the facts."""
 
 import re
+from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
 
@@ -74,15 +75,15 @@ def _archive_room_of(db: Db, pinned: ConfigBackup | None) -> int:
     return safeguards.of(db, pinned.operation_id).archive_room
 
 
-def _released_disks(db: Db, pinned: ConfigBackup | None) -> tuple[str, ...]:
-    """Return the system disks that the unfinished rebuild which pinned this backup has selected.
+def _released_disks(db: Db, pinned: ConfigBackup | None) -> Sequence[tuple[str, ...]]:
+    """Return the system disks of the unfinished rebuild that pinned this backup, as planned and as selected.
 
     Empty unless that rebuild has passed the ok-to-stop gate.
     """
     if pinned is None or pinned.operation_id is None or safeguards.of(db, pinned.operation_id).stayed is None:
         return ()
     selection = disk_selections.find(db, pinned.operation_id)
-    return selection.names if selection is not None else ()
+    return tuple(filter(None, (selection.names, selection.new_names))) if selection is not None else ()
 
 
 def _repeated_attempt(db: Db, host: Host, pinned: ConfigBackup | None) -> ConfigBackup | None:

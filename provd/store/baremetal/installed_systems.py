@@ -11,10 +11,11 @@ from provd.domain.baremetal.wipe import DiskState
 from provd.domain.hosts import Host, OperationId
 from provd.domain.operations import Kind
 from provd.store.baremetal import wipes
-from provd.store.database import Db, parse_timestamp, timestamp
+from provd.store.database import Db, timestamp
+from provd.store.rows import from_row
 
 
-@frozen
+@frozen(kw_only=True)
 class Installation:
     """An operation that has sent an answer file, or has taken over a system."""
 
@@ -24,26 +25,23 @@ class Installation:
     """The line of the log at which it began."""
 
 
-def last_installation(db: Db, host: Host) -> Installation | None:
-    """Return the host's last installation, or None.
+def installations(db: Db, host: Host) -> list[Installation]:
+    """Return the host's installations, the oldest first.
 
     The log has the moment of each answer file. The steps of operations stay after the log is pruned.
     """
-    row = db.execute(
-        """SELECT operation_id, steps.started_at, line FROM steps JOIN operations ON id = operation_id
-            WHERE host_id = ?1 AND steps.started_at NOTNULL
-              AND (name = 'install' OR (name = 'take_over' AND steps.outcome = 'done'))
-           UNION ALL
-           SELECT operation_id, at, id FROM activity
-            WHERE host_id = ?1 AND operation_id NOTNULL AND after = 'installing' AND before IS NOT after
-           ORDER BY operation_id DESC LIMIT 1""",
+    rows = db.execute(
+        """SELECT operation_id, min(started_at) AS started_at, coalesce(min(line), 0) AS line FROM (
+               SELECT operation_id, steps.started_at, line FROM steps JOIN operations ON id = operation_id
+                WHERE host_id = ?1 AND steps.started_at NOTNULL
+                  AND (name = 'install' OR (name = 'take_over' AND steps.outcome = 'done'))
+               UNION ALL
+               SELECT operation_id, at, id FROM activity
+                WHERE host_id = ?1 AND operation_id NOTNULL AND after = 'installing' AND before IS NOT after)
+           GROUP BY operation_id ORDER BY operation_id""",
         (host.id,),
-    ).fetchone()
-    if row is None:
-        return None
-    return Installation(
-        OperationId(row["operation_id"]), parse_timestamp(row["started_at"]), row["line"] or 0
     )
+    return [from_row(row, Installation) for row in rows]
 
 
 def was_node(db: Db, host: Host) -> bool:

@@ -11,7 +11,6 @@ from provd.domain.cluster.config_backup import NodeFacts
 from provd.domain.lifecycle import State
 from provd.provisioning.preflight.known_system import known_system
 from provd.store import hosts
-from provd.store.baremetal import installer_logs
 from provd.store.database import now
 from provd.store.host_os import config_backup
 from scenarios.plain_request.test_defaults import refusal
@@ -67,37 +66,52 @@ async def test_a_system_that_was_not_set_up_counts_as_unused_for_a_day(world, st
     assert is_used_after(world, host, 25)
 
 
-async def test_only_an_installer_that_has_begun_to_erase_ends_a_system_for_good(world):
+@pytest.mark.parametrize("had_system", [False, True])
+async def test_a_machine_stays_new_while_each_installer_has_failed(world, had_system):
     machine, host = await tower(world)
-    disks = [machine.hardware.disks[0].serial]
-    await install(world, machine, host)
-    operation = await install(world, machine, host, fails=True, force=host["hostname"])
-    assert not is_used_after(world, host, 1000, disks)
+    if had_system:
+        operation = await world.rebuild(host)
+        world.power_on(machine)
+        await world.hold_at(machine, host, State.FIRST_BOOT)
+        await world.call("POST", f"/api/operations/{operation['id']}/cancel")
+        world.release()
+        await world.until_over(operation)
+        await world.power_off(machine)
+    else:
+        await install(world, machine, host, fails=True)
+    await install(world, machine, host, fails=True)
 
-    def forget_progress(db):
-        lines = installer_logs.of(db, operation["id"]).splitlines()
-        installer_logs.put(db, operation["id"], "\n".join(line for line in lines if "progress" not in line))
+    disks = (machine.hardware.disks[0].serial,)
+    assert (is_used_after(world, host, 23, disks), is_used_after(world, host, 1000, disks)) == (
+        False,
+        had_system,
+    )
 
-    await world.daemon.parts.store.write(forget_progress)
-    assert (is_used_after(world, host, 23, disks), is_used_after(world, host, 25, disks)) == (False, True)
 
-
-@pytest.mark.parametrize("by_request", [True, False], ids=["named in the request", "selected at a question"])
-async def test_a_repetition_keeps_the_disk_that_the_owner_has_chosen(world, by_request):
+async def test_a_repetition_asks_about_the_pool_that_a_request_has_spared(world):
     machine, host = await tower(world, "/dev/nvme0n1")
-    other = machine.hardware.disks[1].serial
+    data = write_data(machine, "nvme0n1", Kind.ZFS, "rpool")
+    await install(world, machine, host, fails=True, disks=[machine.hardware.disks[1].serial])
+
+    operation = await world.rebuild(host)
+    world.power_on(machine)
+
+    await world.reported(operation, Event.DISKS_UNDECIDED, "rpool")
+    assert read_data(machine, "nvme0n1") == data
+
+
+async def test_a_repetition_keeps_the_disk_that_the_owner_has_selected(world):
+    machine, host = await tower(world, "/dev/nvme0n1")
     data = write_data(machine, "nvme0n1", Kind.ZFS, "rpool")
     machine.faults.write_error = True
-    operation = await world.rebuild(host, disks=[other] if by_request else [])
+    operation = await world.rebuild(host)
     world.power_on(machine)
-    if not by_request:
-        await world.reported(operation, Event.DISKS_UNDECIDED)
-        answer = {"hostname": host["hostname"], "disks": [other]}
-        await world.call("POST", f"/api/operations/{operation['id']}/system-disks", answer)
+    await world.reported(operation, Event.DISKS_UNDECIDED)
+    answer = {"hostname": host["hostname"], "disks": [machine.hardware.disks[1].serial]}
+    await world.call("POST", f"/api/operations/{operation['id']}/system-disks", answer)
     assert (await world.until_over(operation))["outcome"] == "failed"
     await world.power_off(machine)
 
-    await install(world, machine, host, fails=True)
     await install(world, machine, host)
 
     assert read_data(machine, "nvme0n1") == data
@@ -105,20 +119,13 @@ async def test_a_repetition_keeps_the_disk_that_the_owner_has_chosen(world, by_r
 
 async def test_the_old_system_on_a_spared_disk_stays_protected(world):
     machine, host = await tower(world)
-    old, new, _ = machine.hardware.disks
+    new = machine.hardware.disks[1]
     await install(world, machine, host)
     await install(world, machine, host, fails=True, disks=[new.serial], force=host["hostname"])
-    path = f"/api/hosts/{host['id']}/rebuild"
 
-    for is_erased in (False, True):
-        if is_erased:
-            await erase(world, machine, host, new)
-        problem = await world.call("POST", path, {"disks": [old.serial]}, expect=409)
-        assert "system" in {check["name"] for check in problem["checks"]}
-        plan = await world.call("POST", f"{path}?dry_run=true", {})
-        [disks] = (check["message"] for check in plan["checks"] if check["name"] == "disks")
-        assert new.serial in disks.partition("will be erased")[0]
-
+    assert "system" in await refusal(world, host)
+    await erase(world, machine, host, new)
+    assert "system" in await refusal(world, host)
     await install(world, machine, host, disks=[new.serial])
 
 

@@ -69,7 +69,7 @@ def guarded_selection(facts: RebuildFacts) -> DiskSelection:
 
     It makes the rebuild wait if the inspection finds data on them that these checks have not seen.
     """
-    selection = evolve(facts.disk_selection, configured=facts.choices.configured_disks)
+    selection = facts.disk_selection
     accepted = _of_old_system(facts)
     is_system = bool(selection.chosen) and all(disk.system for disk in selection.chosen)
     if is_system and GUEST_VOLUMES in accepted:

@@ -46,7 +46,6 @@ def protected_volumes_erased(facts: RebuildFacts) -> Check | None:
 
     The ok-to-stop gate only checks nodes, but a machine keeps its disks when it leaves the cluster.
     """
-    released = facts.restoration.released_disks
-    if facts.cluster_node is not None or (released and released == facts.disk_selection.names):
+    if facts.cluster_node is not None or facts.disk_selection.names in facts.restoration.released_disks:
         return None
     return protected_volumes.erased(protected_volumes.copies_on(facts.name, facts.survey, facts.away))

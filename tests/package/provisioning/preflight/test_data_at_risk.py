@@ -26,11 +26,10 @@ from provd.domain.lifecycle import State
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.host_os.restore.preview import PreviewItem
 from provd.provisioning.preflight.checks.disk_data import guarded_selection
-from provd.provisioning.preflight.known_system import NEW, USED, KnownSystem, Repetition
+from provd.provisioning.preflight.known_system import NEW, USED, KnownSystem
 from provd.provisioning.preflight.run import run_checks
 
-UNFINISHED = KnownSystem(repetition=Repetition(names=("S6B0001",)))
-FAILED_LONG_AGO = KnownSystem(repetition=Repetition(names=("S6B0001",), is_recent=False))
+UNFINISHED = KnownSystem(is_unused=True)
 OLD_PVE = ("partitions", "vfat", "LVM2_member pve")
 WITH_GUESTS = (*OLD_PVE, "guest_volumes")
 TANK = ("partitions", "zfs_member tank")
@@ -156,14 +155,6 @@ def test_an_unfinished_installation_is_repeated_unless_it_has_got_guests(name):
     assert "volumes of guests" in after_inspection(facts, WITH_GUESTS).question
 
 
-def test_a_pool_is_not_that_of_an_installer_which_failed_long_ago():
-    facts = machine(system=FAILED_LONG_AGO)
-
-    assert not blockers(facts)
-    assert not after_inspection(facts, OLD_PVE).question
-    assert "rpool" in after_inspection(facts, ROOT_POOL).question
-
-
 @pytest.mark.parametrize("known", [None, evolve(nvme(None), system=True)])
 def test_a_used_host_outside_the_cluster_blocks_and_its_override_is_enough(known):
     facts = machine(system=USED, known=known)
@@ -183,7 +174,6 @@ def test_an_offline_node_blocks_and_points_to_a_replacement():
     assert check.result is Result.UNKNOWN
     assert "`provd host replace pve3`" in check.advice
     assert found(with_facts(lab(5, 3), known=UNFINISHED), "system") is None
-    assert found(with_facts(lab(5, 3), known=FAILED_LONG_AGO), "system").blocks
 
 
 def test_a_disk_that_a_running_node_uses_is_not_erased_with_its_system():
