@@ -86,7 +86,7 @@ class Bench:
             setattr(machine, method, lambda act=act: act(machine))
         return machine
 
-    async def run(self, **changes):
+    async def run(self, has_kvm=True, **changes):
         """Returns whether the trial has passed."""
         self.actions = []
         self.timeline = Timeline()
@@ -103,7 +103,7 @@ class Bench:
             lab.login.change_password.side_effect = self.passwords.__setitem__
             self.result = Result()
             await conclude(
-                trial.Trial(options=options, state=state, lab=lab, timeline=self.timeline, has_kvm=True),
+                trial.Trial(options=options, state=state, lab=lab, timeline=self.timeline, has_kvm=has_kvm),
                 self.result,
             )
         return self.result.status == 0
@@ -207,6 +207,14 @@ async def test_an_unexpected_warning_fails_its_step_but_no_later_run(bench, even
     assert bench.output.endswith("  UNEXPECTED: pve2: look")
     assert await bench.run()
     assert "install pve2" in bench.actions
+
+
+@pytest.mark.parametrize("has_kvm", [False, True])
+async def test_only_an_emulated_machine_may_boot_slowly(bench, has_kvm):
+    slow = "The installer has finished, but the new system has not called."
+    bench.faults["shrink pve2"] = bench.warning("boot.missing_hop", slow)
+    assert await bench.run(has_kvm) is not has_kvm
+    assert f"  {'UNEXPECTED' if has_kvm else 'expected'}: pve2: {slow}" in bench.output
 
 
 async def test_the_password_that_is_set_before_a_rebuild_counts_once_that_has_passed(bench):
