@@ -14,6 +14,7 @@ from package.provisioning.preflight.rebuild_facts import (
 )
 from provd.baremetal.installer.disk_setup import disk_selector
 from provd.baremetal.installer.reports import LiveDisk
+from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.checks import Result
 from provd.domain.data_loss import Nature
@@ -162,6 +163,14 @@ def test_a_used_host_outside_the_cluster_blocks_and_its_override_is_enough(known
     assert blockers(facts) == {"system"}
     assert not found(facts, "system").final
     assert not after_inspection(facts, WITH_GUESTS).question
+
+
+@pytest.mark.parametrize(("name", "blocks"), [("/dev/nvme0n1", False), ("S6B0001", False), ("WX1234", True)])
+def test_a_repetition_beside_a_protected_copy_takes_the_planned_or_the_selected_disks(name, blocks):
+    facts = evolve(machine(name, system=UNFINISHED), away=Away(set_aside=frozenset({("new", 103)})))
+    released = evolve(facts.restoration, released_disks=[("/dev/nvme0n1",), ("S6B0001",)])
+
+    assert (found(evolve(facts, restoration=released), "set aside") is not None) == blocks
 
 
 def test_the_override_of_a_system_gives_up_no_data_pool():
