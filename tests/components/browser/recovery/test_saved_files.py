@@ -35,6 +35,7 @@ def test_files_are_browsed_downloaded_compared_and_deleted(tmp_path, visit, scre
         expect(page.locator("#changes")).to_contain_text("+10.0.0.2")
         screenshots.observe(page, "saved file")
         page.get_by_role("button", name="Delete archive 1").click()
+        screenshots.observe(page, "delete an archive")
         page.get_by_role("dialog").get_by_role("button", name="Delete", exact=True).click()
         expect(page.get_by_role("link", name="Archive 1", exact=True)).to_have_count(0)
         expect(page.get_by_role("link", name="Configuration backup 1", exact=True)).to_be_visible()
