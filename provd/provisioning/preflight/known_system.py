@@ -50,18 +50,22 @@ def known_system(db: Db, host: Host, at: datetime, names: tuple[str, ...]) -> Kn
     *earlier, last = installations
     selection = disk_selections.find(db, last.operation_id)
     was_set_up = installed_systems.was_set_up(db, host, last)
-    is_only_system = operations.get(db, last.operation_id).is_first_installation and all(
-        _has_left_no_system(db, installation) for installation in earlier
-    )
-    system_disks = selection.erased if selection is not None and (was_set_up or is_only_system) else ()
-    if installed_systems.is_erased(db, host, last, system_disks):
+    is_first = operations.get(db, last.operation_id).is_first_installation
+    others = [] if was_set_up else [one for one in earlier if not _has_left_no_system(db, one)]
+    disks = [disk for one in (*others, last) for disk in _disks_of(db, one)]
+    if installed_systems.is_erased(db, host, last, disks, has_no_others=was_set_up or is_first):
         return NEW
     if was_set_up or selection is None:
         return USED
     is_recent = last.started_at >= at - UNUSED_FOR
     if is_recent and (repeated := _repeated(selection, names)) is not None:
         return repeated
-    return NEW if is_only_system and (is_recent or _has_left_no_system(db, last)) else USED
+    return NEW if is_first and not others and (is_recent or _has_left_no_system(db, last)) else USED
+
+
+def _disks_of(db: Db, installation: Installation) -> tuple[Disk, ...]:
+    selection = disk_selections.find(db, installation.operation_id)
+    return selection.erased if selection is not None else ()
 
 
 def _has_left_no_system(db: Db, installation: Installation) -> bool:

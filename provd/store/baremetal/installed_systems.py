@@ -65,8 +65,18 @@ def was_set_up(db: Db, host: Host, installation: Installation) -> bool:
     return found.fetchone() is not None or _has_run_since(db, host, timestamp(installation.started_at))
 
 
-def is_erased(db: Db, host: Host, installation: Installation | None, system_disks: Sequence[Disk]) -> bool:
-    """Whether a wipe has erased these disks, or all internal ones, since the host last had a system."""
+def is_erased(
+    db: Db,
+    host: Host,
+    installation: Installation | None,
+    system_disks: Sequence[Disk],
+    *,
+    has_no_others: bool = False,
+) -> bool:
+    """Whether a wipe has erased all internal disks, and kept none of `system_disks`, since the host last ran.
+
+    If it `has_no_others` with a system, erasing `system_disks` is enough.
+    """
     since = installation.operation_id if installation is not None else OperationId(0)
     system = [disk.serial for disk in system_disks]
     rows = db.execute(
@@ -81,7 +91,7 @@ def is_erased(db: Db, host: Host, installation: Installation | None, system_disk
         if any(disk.serial in system for disk in kept):
             continue
         erased = {disk.serial for disk in wipe.in_state(DiskState.ERASED)} - {""}
-        if all(disk.usb for disk in kept) or (system and erased.issuperset(system)):
+        if all(disk.usb for disk in kept) or (has_no_others and system and erased.issuperset(system)):
             return True
     return False
 

@@ -41,6 +41,17 @@ async def install(world, machine, host, *, fails=False, **request):
     return operation
 
 
+async def abandon(world, machine, host):
+    """Install the host, and cancel that during its first boot."""
+    operation = await world.rebuild(host)
+    world.power_on(machine)
+    await world.hold_at(machine, host, State.FIRST_BOOT)
+    await world.call("POST", f"/api/operations/{operation['id']}/cancel")
+    world.release()
+    await world.until_over(operation)
+    await world.power_off(machine)
+
+
 async def erase(world, machine, host, disk):
     body = {"hostname": host["hostname"], "disks": [disk.serial]}
     wipe = await world.call("POST", f"/api/hosts/{host['id']}/wipe", body, expect=202)
@@ -70,13 +81,7 @@ async def test_a_system_that_was_not_set_up_counts_as_unused_for_a_day(world, st
 async def test_a_machine_stays_new_while_each_installer_has_failed(world, had_system):
     machine, host = await tower(world)
     if had_system:
-        operation = await world.rebuild(host)
-        world.power_on(machine)
-        await world.hold_at(machine, host, State.FIRST_BOOT)
-        await world.call("POST", f"/api/operations/{operation['id']}/cancel")
-        world.release()
-        await world.until_over(operation)
-        await world.power_off(machine)
+        await abandon(world, machine, host)
     else:
         await install(world, machine, host, fails=True)
     await install(world, machine, host, fails=True)
@@ -86,6 +91,17 @@ async def test_a_machine_stays_new_while_each_installer_has_failed(world, had_sy
         False,
         had_system,
     )
+
+
+async def test_erasing_the_disk_of_two_abandoned_installations_is_enough(world):
+    machine, host = await tower(world)
+    await abandon(world, machine, host)
+    await abandon(world, machine, host)
+    assert is_used_after(world, host, 25)
+
+    await erase(world, machine, host, machine.hardware.disks[0])
+
+    assert not is_used_after(world, host, 25)
 
 
 async def test_a_repetition_asks_about_the_pool_that_a_request_has_spared(world):
