@@ -14,6 +14,7 @@ from provd.domain.lifecycle import State
 from provd.host_os.config_backup.archives import Archives
 from provd.proxmox.api import root_shell
 from provd.store.host_os.archives import has_any
+from scenarios.plain_request.refusals import refusal
 from scenarios.steps import faults
 from support.daemon.command import provd
 from support.daemon.world import open_world, patch_daemons
@@ -32,11 +33,6 @@ def root_hash(machine):
     return next(
         line for line in (machine.root / "etc/shadow").read_text().splitlines() if "root:" in line
     ).split(":")[1]
-
-
-async def refusal(world, host):
-    problem = await world.call("POST", f"/api/hosts/{host['id']}/rebuild", {}, expect=409)
-    return {check["name"]: f"{check['message']} {check['advice']}" for check in problem["checks"]}
 
 
 async def running_node(world):

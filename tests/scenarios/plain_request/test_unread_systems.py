@@ -13,7 +13,7 @@ from provd.provisioning.preflight.known_system import known_system
 from provd.store import hosts
 from provd.store.database import now
 from provd.store.host_os import config_backup
-from scenarios.plain_request.test_defaults import refusal
+from scenarios.plain_request.refusals import refusal
 
 pytestmark = pytest.mark.simulated
 
