@@ -19,6 +19,7 @@ def context_with(is_running):
     context = Mock(
         node="pve1", run=AsyncMock(), services=FakeServices({OldMachines: Mock(), HostDeadlines: Mock()})
     )
+    context.app_state.change = AsyncMock()
     machines = context.services[OldMachines]
     machines.api_answers = machines.node_machines.is_running = is_running
     return context
