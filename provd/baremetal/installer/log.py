@@ -19,6 +19,8 @@ EXITED = "==> exited <=="
 LONGEST_LOG = 64 * 1024
 LONGEST_LINE = 1000
 LONGEST_ERROR = 400
+MAKE_BOOTABLE = 99
+"""The progress at which all packages are installed, and the installer writes the boot loader."""
 
 _HEADER = re.compile(rf"^==> ({'|'.join(map(re.escape, (FETCH, MAIN, COMMANDS)))}) <==$", re.MULTILINE)
 _SECRET = re.compile(
@@ -59,6 +61,15 @@ class InstallerLog:
     """
     wrote_nothing: bool
     """Whether the log proves that the installer has not written to any disk."""
+
+    @property
+    def left_no_system(self) -> bool:
+        """Whether the installer has failed before its system could boot.
+
+        It also reports a failure if only one of several boot loaders is missing.
+        """
+        is_early = self.percent is not None and self.percent < MAKE_BOOTABLE
+        return bool(self.error) and (is_early or self.wrote_nothing or self.lacks_answer)
 
 
 def remove_secrets(text: str) -> str:

@@ -69,8 +69,8 @@ def _disks_of(db: Db, installation: Installation) -> tuple[Disk, ...]:
 
 
 def _has_left_no_system(db: Db, installation: Installation) -> bool:
-    """Whether the installer has reported an error. Otherwise it may have finished, even if cancelled."""
-    return bool(parse_log(installer_logs.of(db, installation.operation_id)).error)
+    """Whether the installer's log proves that. Otherwise it may have finished, even if cancelled."""
+    return parse_log(installer_logs.of(db, installation.operation_id)).left_no_system
 
 
 def _repeated(earlier: DiskSelection, names: tuple[str, ...]) -> KnownSystem | None:

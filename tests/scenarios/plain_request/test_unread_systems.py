@@ -3,6 +3,7 @@
 from datetime import timedelta
 
 import pytest
+from attrs import evolve
 
 from deploy.lab.machine.data_disks import Kind, read_data, write_data
 from deploy.lab.machine.hardware import gpu_node
@@ -52,8 +53,8 @@ async def abandon(world, machine, host):
     await world.power_off(machine)
 
 
-async def erase(world, machine, host, disk):
-    body = {"hostname": host["hostname"], "disks": [disk.serial]}
+async def erase(world, machine, host, *disks):
+    body = {"hostname": host["hostname"], "disks": [disk.serial for disk in disks]}
     wipe = await world.call("POST", f"/api/hosts/{host['id']}/wipe", body, expect=202)
     world.power_on(machine)
     assert (await world.until_over(wipe))["outcome"] == "done"
@@ -152,6 +153,19 @@ async def test_only_the_erasure_of_its_disk_ends_the_protection_of_a_system(worl
     await erase(world, machine, host, machine.hardware.disks[erased])
 
     await world.call("POST", f"/api/hosts/{host['id']}/rebuild", {}, expect=409 if is_blocked else 202)
+
+
+async def test_an_erasure_that_keeps_a_system_on_usb_does_not_end_its_protection(world):
+    hardware = gpu_node("02:00:00:00:01:01", "127.77.1.1")
+    *internal, last = hardware.disks
+    machine = world.machine(hardware=evolve(hardware, disks=(*internal, evolve(last, usb=True))))
+    await world.start()
+    host = await world.register(machine, options={"cluster": "none", "disks": [last.serial]})
+    await install(world, machine, host)
+
+    await erase(world, machine, host, *internal)
+
+    assert "system" in await refusal(world, host)
 
 
 async def test_an_erasure_does_not_cover_a_system_that_was_installed_by_hand_afterwards(world):

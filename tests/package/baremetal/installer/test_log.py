@@ -69,6 +69,20 @@ def test_what_a_log_proves(main, percent, error, wrote_nothing):
 
 
 @pytest.mark.parametrize(
+    ("main", "left_no_system"),
+    [
+        (f"{START}{FAILED}no such disk", True),
+        (f"{WORKING}{FAILED}unable to create volume group", True),
+        (f"{WORKING}INFO: progress  99.0 % - make system bootable\n{FAILED}bootloader setup errors:", False),
+        (f"{FAILED}the start is cut off", False),
+        (WORKING, False),
+    ],
+)
+def test_only_an_error_before_the_boot_loader_leaves_no_system(main, left_no_system):
+    assert parse_log(clean_log(f"==> {MAIN} <==\n{main}\n".encode())).left_no_system == left_no_system
+
+
+@pytest.mark.parametrize(
     ("main", "failed"), [(WORKING, True), ("INFO: Installation done.", False), ("", False)]
 )
 def test_an_installer_that_ends_before_it_is_done_has_failed(main, failed):
