@@ -26,6 +26,7 @@ SOURCES = {
     "host": "hosts.hosts:host",
     "host edit": "hosts.edit:edit",
     "host inventory": "hosts.inventory:inventory",
+    "host apply-profile": "hosts.profile:apply_profile",
     "host inspect": "provisioning.add:inspect",
     "host install": "provisioning.add:install",
     "host sheet": "provisioning.manual_install:sheet",

@@ -1,6 +1,8 @@
 """`provd operation`: rebuilds and other long tasks."""
 
 from collections.abc import Sequence
+from contextlib import suppress
+from textwrap import indent
 
 import click
 
@@ -125,6 +127,7 @@ def show(client: Client, operation: str, output: str) -> None:
     for guest in progress["guests"]:
         click.echo(f"    {guest_progress(guest)}")
     print_update_result(client, found)
+    _print_script_output(client, found)
     if found["kind"] == "selftest":
         print_result(client.get(f"/api/selftests/{found['id']}", returns=views.SelftestView))
 
@@ -249,6 +252,7 @@ def finish(
         print_json(started)
     if waits:
         print_update_result(client, started, err=True)
+        _print_script_output(client, started)
         if started["outcome"] == "done":
             click.echo(f"Done: {title}", err=True)
             if started["detail"]:
@@ -256,6 +260,15 @@ def finish(
         check_outcome(started)
     elif output != "json":
         click.echo(f"Started {title}. To follow it: provd operation log -f {started['id']}", err=True)
+
+
+def _print_script_output(client: Client, ended: views.OperationView) -> None:
+    """Print the last lines of the profile's script, if that has failed and the user is an administrator."""
+    if any(step["step"] == "finish_profile" for step in ended["unfinished_steps"]):
+        with suppress(Failed):
+            path = f"/api/operations/{ended['id']}/script-output"
+            if output := client.get(path, returns=views.ScriptOutputView)["output"]:
+                click.echo(f"The last lines of the script:\n{indent(output, '  ')}", err=True)
 
 
 def finish_all(client: Client, started: Sequence[views.OperationView], waits: bool, output: str) -> None:

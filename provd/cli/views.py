@@ -65,6 +65,9 @@ if TYPE_CHECKING:
     from provd.web.hosts.host_views import DelayView as DelayView
     from provd.web.hosts.inventory import InventoryRequestsView as InventoryRequestsView
     from provd.web.hosts.machine_questions import MachineView as MachineView
+    from provd.web.hosts.profile import DriftList as DriftList
+    from provd.web.hosts.profile import DriftView as DriftView
+    from provd.web.hosts.profile import ScriptOutputView as ScriptOutputView
     from provd.web.hosts.running_system import GuestView as GuestView
     from provd.web.hosts.running_system import SystemStatus as SystemStatus
     from provd.web.hosts.running_system import SystemView as SystemView

@@ -189,6 +189,14 @@ class ProfileFailed(OutsideFailed):
     """A step of a host's profile failed. The host works without it."""
 
 
+class ScriptFailed(ProfileFailed):
+    """The owner's script failed. Its `output` may have secrets, so it is no part of the message."""
+
+    def __init__(self, message: str, output: str) -> None:
+        super().__init__(message)
+        self.output = output
+
+
 class UpdateFailed(OutsideFailed):
     """The updates of a node were refused or not installed, or it could not reboot."""
 

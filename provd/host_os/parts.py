@@ -9,6 +9,7 @@ from provd.host_os.config_backup.kept_copies import KeptCopies
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.host_os.profile.apply import HostProfiles
+from provd.host_os.profile.host_setup import HostSetup
 from provd.operations.parts import Engine
 from provd.proxmox.parts import ProxmoxParts
 from provd.store.parts import CoreParts
@@ -17,6 +18,7 @@ from provd.store.parts import CoreParts
 @frozen(kw_only=True, eq=False)
 class HostOsParts:
     system_reader: SystemReader
+    setup: HostSetup
     config_backups: DailyConfigBackups
     saved_files: SavedFiles
     kept_copies: KeptCopies
@@ -29,9 +31,13 @@ class HostOsParts:
         files = ConfigBackupFiles(core.store, core.seal)
         archives = Archives(config.paths.archives, core.seal, config.proxmox.archive_limit)
         reader = SystemReader(proxmox.admin, proxmox.connection, core.store, profiles, files, archives)
-        engine.services.add(profiles, reader)
+        setup = HostSetup(
+            profiles=profiles, admin=proxmox.admin, store=core.store, seal=core.seal, backup_files=files
+        )
+        engine.services.add(profiles, reader, setup)
         return cls(
             system_reader=reader,
+            setup=setup,
             config_backups=DailyConfigBackups(
                 app_state=core.app_state,
                 access=proxmox.access,

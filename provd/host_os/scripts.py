@@ -59,7 +59,7 @@ fi
 
 REPOSITORIES = "until_done repositories\n" + SOURCES + _SUBSCRIBE
 
-PACKAGES = """\
+MISSING_PACKAGES = """\
 processor=
 if [ "$1" = microcode ]; then
     case "$(grep -m 1 vendor_id "$r/proc/cpuinfo")" in
@@ -75,6 +75,9 @@ for package in $processor "$@"; do
         *) missing="$missing $package" ;;
     esac
 done
+"""
+
+INSTALL_MISSING = """\
 [ -n "$missing" ] || exit 0
 apt update && apt install $missing || exit
 case "$missing" in *-microcode*) restart_wanted ;; esac
@@ -91,7 +94,11 @@ before="$(sed -n 's/^# Added by provd: //p' "$grub" 2>/dev/null)"
 printf '# Added by provd: %s\\nGRUB_CMDLINE_LINUX_DEFAULT="$GRUB_CMDLINE_LINUX_DEFAULT %s"\\n' "$*" "$*" \\
     >"$grub.provd-new"
 put "$grub"
-if [ -f "$cmdline" ]; then
+is_current() {
+    [ "$before" = "$*" ] || return
+    for word; do case " $(head -n 1 "$cmdline") " in *" $word "*) ;; *) return 1 ;; esac; done
+}
+if [ -f "$cmdline" ] && ! is_current "$@"; then
     awk -v ours="$before $*" -v added="$*" '
         BEGIN { split(ours, words, " "); for (i in words) drop[words[i]] }
         NR == 1 {
@@ -142,43 +149,6 @@ printf 'vfio\\nvfio_iommu_type1\\nvfio_pci\\n' >"$r/etc/modules-load.d/provd-vfi
 update-initramfs -u -k all >&2 && restart_wanted && echo "$1"
 """
 
-# The cluster may know the storage from other nodes, or from the time before the rebuild. With
-# `script_follows`, the owner's script can still create a thin pool.
-STORAGE = """\
-id="$1" type="$2" source="$3" host="$(hostname | cut -d . -f 1)" config="$r/etc/pve/storage.cfg"
-shift 3
-case "$type" in
-    zfspool) zfs list "$source" >/dev/null || exit; set -- --pool "$source" "$@" ;;
-    lvm) vgs "$source" >/dev/null || exit; set -- --vgname "$source" "$@" ;;
-    lvmthin)
-        vgs "${source%/*}" >/dev/null || exit
-        [ -n "${script_follows:-}" ] || lvs "$source" >/dev/null || exit
-        set -- --vgname "${source%/*}" --thinpool "${source#*/}" "$@"
-        ;;
-    dir)
-        [ -d "$r$source" ] || { echo "$source does not exist" >&2; exit 1; }
-        ! mountpoint -q "$r$source" || set -- --is_mountpoint yes "$@"
-        set -- --path "$source" "$@"
-        ;;
-esac
-if grep -q "^[a-z]*: $id\\$" "$config"; then
-    option() {
-        awk -v id="$id" -v key="$1" '/^[a-z]+: / { ours = $2 == id } ours && $1 == key { print $2 }' "$config"
-    }
-    pool="$(option vgname)/$(option thinpool)"
-    if [ -z "${script_follows:-}" ] && [ -n "${pool#*/}" ] && ! lvs "$pool" >/dev/null; then
-        echo "the cluster's storage $id needs the thin pool $pool" >&2
-        exit 1
-    fi
-    nodes="$(option nodes)"
-    case ",$nodes," in ,, | *",$host,"*) exit 0 ;; esac
-    pvesm set "$id" --nodes "$nodes,$host" >&2 || exit
-else
-    pvesm add "$type" "$id" --nodes "$host" "$@" >&2 || exit
-fi
-echo "$source"
-"""
-
 # pvenode ends with 0 even if there is no certificate.
 ACME = """\
 file="$r/etc/pve/local/pveproxy-ssl.pem" domain="$(hostname --fqdn)"
@@ -199,12 +169,15 @@ printf 'server %s iburst\\n' "$@" >"$sources.provd-new" && put "$sources"
 [ -z "$changed" ] || { systemctl restart chrony && echo "$*"; }
 """
 
-DNS = """\
+DNS_SERVERS = """awk '$1 == "nameserver" { print $2 }' "$r/etc/resolv.conf\""""
+
+DNS = f"""\
 conf="$r/etc/resolv.conf"
-{
+[ "$({DNS_SERVERS} | xargs)" != "$*" ] || exit 0
+{{
     grep -v '^nameserver' "$conf"
     printf 'nameserver %s\\n' "$@"
-} >"$conf.provd-new"
+}} >"$conf.provd-new"
 put "$conf"
 [ -z "$changed" ] || echo "$*"
 """
@@ -214,6 +187,8 @@ SSH_KEYS = """\
 keys="$r/root/.ssh/authorized_keys2"
 umask 077
 mkdir -p "${keys%/*}"
+ours="$(sed -n '/^# Profile in provd$/,/^# End of the profile$/{/^#/!p;}' "$keys" 2>/dev/null | sort -u)"
+[ "$ours" != "$(printf '%s\\n' "$@" | sort -u)" ] || exit 0
 {
     [ ! -f "$keys" ] || sed '/^# Profile in provd$/,/^# End of the profile$/d' "$keys"
     echo '# Profile in provd'
@@ -230,10 +205,15 @@ async def run_script(run: Run, script: str, *values: str, stdin: bytes = b"", li
 
     Returns its output as one line, cut to `limit` characters. Raises `ProfileFailed` if it fails.
     """
+    return one_line((await read_script(run, script, *values, stdin=stdin)).strip(), limit)
+
+
+async def read_script(run: Run, script: str, *values: str, stdin: bytes = b"") -> str:
+    """Run a shell script like `run_script`, and return its whole output, which is untrusted text."""
     done = await run(shell(HELPERS + script, *values), stdin)
     if done.exit_status != 0:
         raise ProfileFailed(cause(done))
-    return one_line(done.stdout.strip(), limit)
+    return done.stdout
 
 
 def cause(done: Completed) -> str:

@@ -34,7 +34,7 @@ from provd.web.cluster import cluster, connection, infrastructure_guests
 from provd.web.fault_report import api as report_api
 from provd.web.host_os import config_backup, saved_files
 from provd.web.hosts import api as hosts_api
-from provd.web.hosts import declared_hosts, edit, host, inventory, running_system
+from provd.web.hosts import declared_hosts, edit, host, inventory, profile, running_system
 from provd.web.http import assets, compression, errors, idempotency, request_security
 from provd.web.http import events as event_stream
 from provd.web.http.endpoints import Header, Media, endpoint
@@ -161,7 +161,7 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(security.blueprint(parts.config, pages))
     for page in (answer_preview, declared_hosts, unfinished_steps, readiness, status, system_disks, wipe):
         app.register_blueprint(page.blueprint(parts))
-    for page in (edit, health, inventory, self_backup, remove, report_api, running_system):
+    for page in (edit, health, inventory, profile, self_backup, remove, report_api, running_system):
         app.register_blueprint(page.blueprint(parts))
     for page in (all_hosts, host, operation, recovery_page, recovery_sheet, saved_files):
         app.register_blueprint(page.blueprint(parts, pages))

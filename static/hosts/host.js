@@ -9,6 +9,7 @@ import { follow } from "../events/live.js";
 import { wireLeftovers } from "../operations/unfinished-steps.js";
 import { wireGuestTasks } from "./guest-tasks.js";
 import { wireOutage } from "./outage.js";
+import { wireProfile } from "./profile.js";
 import { wireRebuild } from "./rebuild.js";
 import { wireEdit } from "./edit.js";
 import { wireRemove } from "./remove.js";
@@ -106,6 +107,7 @@ wireRemove(id);
 wireReplace(id);
 wireRescue(id);
 wireOutage(id);
+wireProfile(id);
 wireReturn(id);
 wireWipe(id);
 wireHostUpdates(id);
@@ -147,11 +149,6 @@ main.addEventListener("click", async ({ target }) => {
 
 wireLeftovers();
 wireGuestTasks();
-
-wireForm("profile-form", async () => {
-  const operation = await post(`/api/hosts/${id}/apply-profile`, {});
-  location.assign(`/ops/${operation.id}`);
-});
 
 wireForm("retry-form", async ({ cluster_password: password }) => {
   const operation = await post(`/api/hosts/${id}/rejoin`, password ? { cluster_password: password } : {});

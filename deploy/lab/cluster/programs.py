@@ -5,7 +5,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from deploy.lab.cluster.api import pvesh_api
-from deploy.lab.cluster.commands import backup_jobs, backups, ceph, guests, pvecm, volumes
+from deploy.lab.cluster.commands import backup_jobs, backups, ceph, disks, guests, pvecm, volumes
 from deploy.lab.cluster.commands.guest_command import Refused
 from deploy.lab.cluster.commands.ha_manager import ha_manager
 from deploy.lab.cluster.commands.pveum import pveum, ticket_script
@@ -92,6 +92,8 @@ def perl(machine: Machine, words: list[str]) -> int:
 def pvesh(machine: Machine, words: list[str]) -> int:
     if pvesh_api.is_asked(words):
         return pvesh_api.get(machine, words)
+    if disks.is_asked(words):
+        return disks.create(machine, words)
     return (backup_jobs.pvesh if words[1].startswith(backup_jobs.PATH) else guests.pvesh)(machine, words)
 
 

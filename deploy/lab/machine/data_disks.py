@@ -5,6 +5,7 @@ It has the files `kind`, `name`, `data`, and for a pool `host` and `machine`, wh
 """
 
 import secrets
+import shutil
 from enum import StrEnum
 from pathlib import Path
 
@@ -43,6 +44,26 @@ def write_data(machine: Machine, disk: str, kind: Kind, name: str) -> bytes:
             case Kind.OSD:
                 _osd(machine, name).mkdir(parents=True)
     return data
+
+
+def write_raw_data(machine: Machine, disk: str) -> bytes:
+    """Write data without a signature to an empty disk, as an encrypting program does, and return it."""
+    data = secrets.token_bytes(64)
+    _directory(machine, disk).mkdir(parents=True)
+    (_directory(machine, disk) / "data").write_bytes(data)
+    return data
+
+
+def pool_on(machine: Machine, disk: str) -> str:
+    """Return the name of the pool, volume group or file system on the disk, or an empty text."""
+    file = _directory(machine, disk) / "name"
+    return file.read_text() if file.exists() else ""
+
+
+def wipe(machine: Machine, disk: str) -> None:
+    """Make the disk blank, as its owner would."""
+    shutil.rmtree(_directory(machine, disk), ignore_errors=True)
+    _pool(machine, disk).unlink(missing_ok=True)
 
 
 def write_file(machine: Machine, disk: str, name: str, text: str) -> None:

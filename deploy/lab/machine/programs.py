@@ -7,7 +7,7 @@ from pathlib import Path
 from shlex import quote
 
 from deploy.lab.cluster.node import clock, switch
-from deploy.lab.machine import clients, kernels
+from deploy.lab.machine import clients, kernels, raw_disks
 from deploy.lab.machine.packages import APT_GET, APT_MARK, LIST_VERSIONS
 from deploy.lab.machine.root_directory import write_file
 
@@ -198,7 +198,7 @@ def install_programs(root: Path) -> None:
         "apt-mark": APT_MARK,
         "dpkg-query": _DPKG_QUERY,
     }
-    bodies |= kernels.PROGRAMS
+    bodies |= kernels.PROGRAMS | raw_disks.PROGRAMS
     bodies["findmnt"] = _FINDMNT
     bodies["efibootmgr"] = _EFIBOOTMGR
     bodies["timedatectl"] = clock.TIMEDATECTL

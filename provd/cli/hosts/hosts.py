@@ -256,28 +256,6 @@ def adopt(client: Client, host: str, yes: bool) -> None:
 
 @host.command()
 @host_argument
-@operation_options
-@output_option
-@click.pass_obj
-def apply_profile(client: Client, host: str, dry_run: bool, waits: bool, yes: bool, output: str) -> None:
-    """Apply the profile to a running node again.
-
-    Changes only what differs, and does not reboot the host.
-    """
-    if dry_run:
-        name = idle_host(client, host)["hostname"]
-        print_dry_run(f"This compares {name} with its profile, and changes what differs.", output)
-        return
-    finish(
-        client,
-        client.post(f"/api/hosts/{client.host(host)['id']}/apply-profile", {}, returns=views.OperationView),
-        waits,
-        output,
-    )
-
-
-@host.command()
-@host_argument
 @password_option
 @operation_options
 @output_option

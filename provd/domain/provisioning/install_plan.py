@@ -9,7 +9,6 @@ Source of the tables: the Proxmox installer, 8.4 to 9.2.
 
 import re
 from collections import Counter
-from collections.abc import Mapping
 
 from attrs import frozen
 
@@ -19,6 +18,8 @@ from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac, StaticAddress
 from provd.domain.provisioning.disk_options import DiskOptions
 from provd.domain.provisioning.products import Product
+from provd.domain.provisioning.raid import RAIDS as RAIDS
+from provd.domain.provisioning.raid import parse_raid as parse_raid
 from provd.domain.provisioning.timezones import TIMEZONES
 from provd.domain.text.secrets import Secret
 
@@ -44,14 +45,6 @@ COUNTRIES = _words(
     """
 )
 """ISO 3166-1 alpha-2."""
-
-RAIDS: Mapping[str, Mapping[str, int]] = {
-    "ext4": {},
-    "xfs": {},
-    "zfs": {"raid0": 1, "raid1": 2, "raid10": 4, "raidz-1": 3, "raidz-2": 4, "raidz-3": 5},
-    "btrfs": {"raid0": 1, "raid1": 2, "raid10": 4},
-}
-"""The minimum number of disks for each RAID level. File systems without levels use exactly one disk."""
 
 _DOMAIN_LABEL = re.compile(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?")
 _NIC_NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]{1,14}")
@@ -171,18 +164,6 @@ def parse_filesystem(text: str) -> str:
     if name not in RAIDS:
         raise Invalid(f"{text[:40]!r} is not a file system: one of {', '.join(RAIDS)}", "filesystem")
     return name
-
-
-def parse_raid(text: str) -> str:
-    """Return a RAID level in the installer's spelling (`raid1`, `raidz-2`), or raise `Invalid`.
-
-    It also accepts RAID1 and raidz2.
-    """
-    level = re.sub(r"^raidz([123])$", r"raidz-\1", text.strip().lower())
-    known = {level: None for levels in RAIDS.values() for level in levels}
-    if level not in known:
-        raise Invalid(f"{text[:40]!r} is not a RAID level: one of {', '.join(known)}", "raid")
-    return level
 
 
 def parse_nic_name(text: str) -> str:

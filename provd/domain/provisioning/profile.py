@@ -1,18 +1,22 @@
 """The settings that a host gets after its installation, from its server type and its own options."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from ipaddress import IPv4Address, IPv6Address
 from typing import Annotated
 
 import attrs
-from attrs import frozen
+from attrs import field, frozen
 
 from provd.domain.errors import Invalid, Problem
 from provd.domain.provisioning.network import Interface, network_problems
+from provd.domain.provisioning.profile_storage import ConfigId, ProfileStorage, Server, storage_problems
 from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
 from provd.domain.text.patterns import matching
+from provd.domain.text.printable import AnyText
+
+LONGEST_VARIABLE = 10_000
 
 
 def parse_subscription_key(text: str) -> str:
@@ -21,10 +25,10 @@ def parse_subscription_key(text: str) -> str:
     return text
 
 
-def parse_path(text: str) -> str:
-    """Validate the absolute path of a directory. Raises `Invalid` for `..` and unusual characters."""
-    if not re.fullmatch(r"(/[A-Za-z0-9_.-]+)+", text) or "/.." in text:
-        raise Invalid(f"{text[:80]!r} is not a directory like /mnt/backup")
+def parse_variable(text: AnyText) -> str:
+    """Validate the value of a variable, which an environment must be able to hold. Raises `Invalid`."""
+    if len(text) > LONGEST_VARIABLE or re.search("[\0\ud800-\udfff]", text):
+        raise Invalid(f"must be text of at most {LONGEST_VARIABLE} characters")
     return text
 
 
@@ -34,74 +38,18 @@ KernelArgument = Annotated[
     str, matching(r"[A-Za-z0-9_.,:=/@+%-]{1,200}", "one kernel argument, like iommu=pt")
 ]
 """Without characters that GRUB or a shell would interpret."""
-TimeServer = Annotated[str, matching(r"[A-Za-z0-9][A-Za-z0-9.:-]{0,252}", "the name or address of a server")]
 PciId = Annotated[
     str, matching(r"[0-9a-f]{4}:[0-9a-f]{4}", "the ID of a device from `lspci -nn`, like 10de:2684")
 ]
-ConfigId = Annotated[
-    str,
-    matching(
-        r"[A-Za-z][A-Za-z0-9_.-]{1,99}", "a name in Proxmox VE: letters, digits and . _ - after a letter"
-    ),
-]
-"""A storage, an ACME account or an ACME plugin."""
 ScriptName = Annotated[
     str,
     matching(
         r"([A-Za-z0-9][A-Za-z0-9_.-]{0,99})?", "the name of a file in the directory scripts, like setup.sh"
     ),
 ]
-Dataset = Annotated[
-    str,
-    matching(r"[A-Za-z][A-Za-z0-9_.:-]*(/[A-Za-z0-9_.:-]+)*", "a ZFS pool or dataset like tank/vms"),
+VariableName = Annotated[
+    str, matching(r"[A-Za-z_][A-Za-z0-9_]{0,63}", "the name of a variable: letters, digits and _")
 ]
-
-
-class StorageContent(StrEnum):
-    """What a storage may hold."""
-
-    IMAGES = "images"
-    ROOTDIR = "rootdir"
-    BACKUP = "backup"
-    ISO = "iso"
-    VZTMPL = "vztmpl"
-    SNIPPETS = "snippets"
-    IMPORT = "import"
-    VM_VOL = "vm-vol"
-    VM_STATE = "vm-state"
-    CT_VOL = "ct-vol"
-
-
-@frozen(kw_only=True)
-class ProfileStorage:
-    """A storage of Proxmox VE on what exists on the host. provd never creates a pool or file system."""
-
-    id: ConfigId
-    """The name of the storage in Proxmox VE."""
-    content: tuple[StorageContent, ...]
-    """A list of what it may hold."""
-    pool: Dataset | None = None
-    """An existing ZFS pool or dataset."""
-    path: Annotated[str, parse_path] | None = None
-    """An existing directory on the host."""
-    vgname: ConfigId | None = None
-    """An existing LVM volume group."""
-    thinpool: ConfigId | None = None
-    """A thin pool in that volume group. None: LVM volumes of full size."""
-
-    @property
-    def type(self) -> str:
-        """The storage type in Proxmox VE: `lvmthin`, `lvm`, `zfspool` or `dir`."""
-        if self.vgname is not None:
-            return "lvmthin" if self.thinpool is not None else "lvm"
-        return "zfspool" if self.pool is not None else "dir"
-
-    def validation_errors(self) -> Iterator[Problem]:
-        """Yield a problem unless exactly one of pool, path and vgname is set. `thinpool` needs vgname."""
-        if [self.pool, self.path, self.vgname].count(None) != 2:
-            yield (), "needs one of pool, path and vgname"
-        if self.thinpool is not None and self.vgname is None:
-            yield ("thinpool",), "needs vgname"
 
 
 @frozen(kw_only=True)
@@ -137,25 +85,29 @@ class Profile:
     """Install updates for the processor."""
     kernel_arguments: tuple[KernelArgument, ...] | None = None
     """Additional arguments for the kernel of the installed system."""
-    ntp: tuple[TimeServer, ...] | None = None
+    ntp: tuple[Server, ...] | None = None
     """Time servers, in place of Debian's."""
     dns: tuple[IPv4Address | IPv6Address, ...] | None = None
     """The addresses of up to three DNS servers."""
     pci_passthrough: tuple[PciId, ...] | None = None
     """Devices that guests use instead of the host, like `[10de:2684]`. The type needs `gpu: true`."""
     storage: tuple[ProfileStorage, ...] | None = None
-    """A list of storages to define in Proxmox VE. Each needs one of `pool`, `path` and `vgname`."""
+    """A list of storages to define in Proxmox VE."""
     acme: Acme | None = None
     """Where the host gets the certificate for its name."""
     ssh_keys: tuple[Annotated[str, parse_ssh_public_key], ...] | None = None
     """Public keys of people who log in to this host as root."""
     script: ScriptName | None = None
     """A file in the directory `scripts` beside server-types.yaml. It runs last, as root. Empty: none."""
+    variables: Mapping[VariableName, Annotated[str, parse_variable]] | None = field(default=None, hash=False)
+    """Texts for the script, which gets `NAME` as `PROVD_VAR_NAME`. A host's are added to its type's."""
 
     def validation_errors(self) -> Iterator[Problem]:
-        """Yield network problems, a subscription key without its repository, and too many DNS servers."""
+        """Yield problems of network and storages, a key without its repository, and too many DNS servers."""
         for path, problem in network_problems(self.network) if self.network is not None else ():
             yield ("network", *path), problem
+        for path, problem in storage_problems(self.storage or ()):
+            yield ("storage", *path), problem
         if self.subscription_key and self.repositories is Repositories.NO_SUBSCRIPTION:
             yield ("subscription_key",), "needs the repositories: enterprise"
         if len(self.dns or ()) > 3:
@@ -164,6 +116,8 @@ class Profile:
     def over(self, base: "Profile") -> "Profile":
         """Return a profile with these settings, and those of `base` where this one has none."""
         own = {name: value for name, value in attrs.asdict(self, recurse=False).items() if value is not None}
+        if self.variables is not None:
+            own["variables"] = {**(base.variables or {}), **self.variables}
         return attrs.evolve(base, **own)
 
 

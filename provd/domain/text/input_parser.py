@@ -25,7 +25,7 @@ from cattrs.gen import make_dict_structure_fn, override
 
 from provd.domain.errors import Invalid, Problem
 from provd.domain.hosts import IPAddress, IPInterface, Mac, one_of
-from provd.domain.text.printable import Prose, printable
+from provd.domain.text.printable import AnyText, Prose, printable
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 
@@ -94,6 +94,7 @@ def new_parser(*, strict: bool, not_given: Values = (), stored: bool = False) ->
 
     parser.register_structure_hook(str, parse_text)
     parser.register_structure_hook(Prose, lambda value, _: written_text(value, prose=True))
+    parser.register_structure_hook(AnyText, lambda value, _: any_text(value))
     parser.register_structure_hook(Path, lambda value, _: Path(text(value)))
     parser.register_structure_hook(Secret, lambda value, _: Secret(text(value)))
     parser.register_structure_hook(Mac, lambda value, _: Mac.parse(text(value)))

@@ -8,6 +8,8 @@ from provd.domain.text.untrusted_json import UNSEEN
 
 Prose = NewType("Prose", str)
 """Text that only people read. It may have all kinds of spaces, and the joiners of emoji and scripts."""
+AnyText = NewType("AnyText", str)
+"""Text that may be empty, or have several lines."""
 
 JOINERS = "\u200c\u200d"
 CONTROLS = {"\t": "a tab", "\n": "a line break", "\r": "a line break"}

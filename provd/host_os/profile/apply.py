@@ -18,7 +18,7 @@ from provd.domain.provisioning.profile import NO_PROFILE, Profile
 from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.host_os.network import read_management
-from provd.host_os.profile.steps import SetupStep
+from provd.host_os.profile.steps import SCRIPT, SetupStep
 from provd.host_os.scripts import Run
 from provd.proxmox.context import OperationContext
 from provd.proxmox.ssh.host import HostSsh
@@ -67,7 +67,8 @@ async def run_profile_steps(
 ) -> str:
     """Run those profile steps on the host that this operation has not run yet, and return a summary.
 
-    A failed step does not stop the others. Raises `Incomplete` at the end if any has failed.
+    A failed step does not stop the others. One that may need the owner's script runs again after that.
+    Raises `Incomplete` at the end if any has failed.
     """
     if not steps:
         return Idle("its profile has none")
@@ -82,7 +83,18 @@ async def run_profile_steps(
 
     await context.app_state.change(plan)
     taken = {record.title for record in context.profile_steps if record.outcome is not None}
-    details = [await _run_step(context, run, step, is_restore) for step in steps if step.title not in taken]
+    due = [step for step in steps if step.title not in taken]
+    has_script = any(step.title == SCRIPT for step in due)
+    details = []
+    postponed = []
+    for step in due:
+        outcome, detail = await _attempt(run, step)
+        if outcome is Outcome.FAILED and step.may_need_script and has_script:
+            await context.report(Event.PROFILE_APPLIED, f"{step.title} follows after the script: {detail}")
+            postponed.append(step)
+        else:
+            details.append(await _record(context, step, outcome, detail, is_restore))
+    details += [await _record(context, step, *await _attempt(run, step), is_restore) for step in postponed]
     results = [record for record in context.profile_steps if record.title in titles]
     failed = [record for record in results if record.outcome is Outcome.FAILED]
     summary = "; ".join(f"{record.title}: {record.detail}" for record in failed or results)
@@ -92,19 +104,23 @@ async def run_profile_steps(
     return Idle(summary) if is_idle else summary
 
 
-async def _run_step(context: OperationContext, run: Run, step: SetupStep, is_restore: bool) -> str:
-    """Run one profile step within its time limit, record its outcome, and return what it did.
+async def _attempt(run: Run, step: SetupStep) -> tuple[Outcome, str]:
+    """Run one profile step within its time limit. Returns its outcome, and what it did or why it failed."""
+    with trio.move_on_after(step.seconds):
+        try:
+            return Outcome.DONE, await step.take(run) or Idle("no change needed")
+        except ProfileFailed as exc:
+            return Outcome.FAILED, str(exc)
+    return Outcome.FAILED, f"it took longer than {duration(step.seconds)}"
+
+
+async def _record(
+    context: OperationContext, step: SetupStep, outcome: Outcome, detail: str, is_restore: bool
+) -> str:
+    """Store and log the result of a profile step, and return its `detail`.
 
     A failure is only logged as a warning, because the host works without the step.
     """
-    outcome = Outcome.FAILED
-    detail = f"it took longer than {duration(step.seconds)}"
-    with trio.move_on_after(step.seconds):
-        try:
-            detail = await step.take(run) or Idle("no change needed")
-            outcome = Outcome.DONE
-        except ProfileFailed as exc:
-            detail = str(exc)
     message = f"{step.title}: {detail}"
     if isinstance(detail, Idle):
         message = Idle(message)

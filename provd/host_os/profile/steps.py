@@ -1,6 +1,6 @@
 """The steps that set up a host as its profile describes, in their order."""
 
-from collections.abc import Awaitable, Callable, Collection, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -8,16 +8,23 @@ from attrs import evolve, frozen
 
 from provd.domain.cluster.config_backup import CephServices
 from provd.domain.lifecycle import State
+from provd.domain.provisioning.drift import Drift
 from provd.domain.provisioning.network import Interface
 from provd.domain.provisioning.profile import Profile, Repositories
+from provd.domain.provisioning.profile_storage import ProfileStorage
 from provd.host_os import scripts
 from provd.host_os.ceph.osds import start_ceph
 from provd.host_os.network import set_up_network
-from provd.host_os.profile import own_script
+from provd.host_os.profile import own_script, settings_drift
+from provd.host_os.profile.data_pools import DataPools
+from provd.host_os.profile.storages import set_up_storage, storage_drift
 from provd.host_os.restore.data_disks import data_pools, import_data_disks
 from provd.host_os.restore.mounts import unescape
 from provd.host_os.restore.plan import RestorePlan
 from provd.host_os.scripts import Run, run_script
+
+SCRIPT = "script"
+"""The title of the step that runs the owner's script."""
 
 
 @frozen(kw_only=True)
@@ -38,6 +45,13 @@ class SetupStep:
     """The state of the host when provd runs the step. Before the join, a reboot does no harm."""
     downloads: bool = False
     """Whether it needs the package repositories."""
+    compare: Callable[[Run], Awaitable[Sequence[Drift]]] | None = None
+    """Reads the host, and returns what `take` would change. Raises `ProfileFailed`.
+
+    None for a step that a profile does not describe.
+    """
+    may_need_script: bool = False
+    """Whether the owner's script can create what it needs, so that it runs again after that if it fails."""
 
 
 def network_step(interfaces: Sequence[Interface]) -> SetupStep:
@@ -45,6 +59,7 @@ def network_step(interfaces: Sequence[Interface]) -> SetupStep:
     return SetupStep(
         title="network",
         take=partial(set_up_network, interfaces=interfaces),
+        compare=partial(settings_drift.network, interfaces=interfaces),
         advice="The host keeps the network of the installer. The new file is "
         "/etc/network/interfaces.provd-rejected on the host",
         seconds=300,
@@ -91,21 +106,35 @@ def free_repository_step() -> SetupStep:
     )
 
 
-def script_step(path: Path) -> SetupStep:
+def script_step(path: Path, environment: Mapping[str, str]) -> SetupStep:
     """Return the step that runs the operator's own script on the host."""
     return SetupStep(
-        title="script",
-        take=partial(own_script.run_on_host, path=path),
+        title=SCRIPT,
+        take=partial(own_script.run_on_host, path=path, environment=environment),
+        compare=partial(own_script.script_drift, path=path, environment=environment),
         advice="Its output is in /var/log/provd-script.log on the host",
         seconds=1800,
         state=State.JOINING,
     )
 
 
+def storage_step(storage: ProfileStorage, pools: DataPools) -> SetupStep:
+    """Return the step that gives a node a storage, and before that its pool if the profile names disks."""
+    return SetupStep(
+        title=f"storage {storage.id}",
+        take=partial(set_up_storage, storage=storage, pools=pools),
+        compare=partial(storage_drift, storage=storage, pools=pools),
+        advice="Apply the profile again when that is corrected",
+        seconds=600,
+        state=State.JOINING,
+        may_need_script=True,
+    )
+
+
 def steps_of(profile: Profile) -> Iterator[SetupStep]:
     """Yield a step for each setting that a profile has, in the order in which they run.
 
-    An operation adds the steps for the network, the data disks, Ceph and the operator's script separately.
+    `HostSetup.steps` adds those that depend on the host. The network is an operation's step of its own.
     """
 
     def script(text: str, *values: str) -> Callable[[Run], Awaitable[str]]:
@@ -116,12 +145,14 @@ def steps_of(profile: Profile) -> Iterator[SetupStep]:
         yield SetupStep(
             title="DNS servers",
             take=script(scripts.DNS, *map(str, profile.dns)),
+            compare=partial(settings_drift.dns, servers=[*map(str, profile.dns)]),
             advice="Check /etc/resolv.conf on the host",
         )
     if profile.ntp:
         yield SetupStep(
             title="time servers",
             take=script(scripts.NTP, *profile.ntp),
+            compare=partial(settings_drift.ntp, servers=profile.ntp),
             advice="Check `systemctl status chrony` on the host",
         )
     if profile.repositories is not None:
@@ -138,7 +169,10 @@ def steps_of(profile: Profile) -> Iterator[SetupStep]:
         microcode = "microcode" if profile.microcode else ""
         yield SetupStep(
             title="packages",
-            take=script(scripts.PACKAGES, microcode, *(profile.packages or ())),
+            take=script(
+                scripts.MISSING_PACKAGES + scripts.INSTALL_MISSING, microcode, *(profile.packages or ())
+            ),
+            compare=partial(settings_drift.packages, profile=profile),
             advice="Check the names of the packages, and that the host can reach its repositories",
             downloads=True,
             seconds=1200,
@@ -147,6 +181,7 @@ def steps_of(profile: Profile) -> Iterator[SetupStep]:
         yield SetupStep(
             title="kernel arguments",
             take=script(scripts.DROP_INSTALLER_ARGUMENTS + scripts.KERNEL, *profile.kernel_arguments),
+            compare=partial(settings_drift.kernel_arguments, arguments=profile.kernel_arguments),
             advice="Check /etc/default/grub.d and /etc/kernel/cmdline on the host",
             seconds=300,
         )
@@ -154,6 +189,7 @@ def steps_of(profile: Profile) -> Iterator[SetupStep]:
         yield SetupStep(
             title="PCI passthrough",
             take=script(scripts.PASSTHROUGH, ",".join(profile.pci_passthrough)),
+            compare=partial(settings_drift.pci_passthrough, ids=profile.pci_passthrough),
             advice="Check /etc/modprobe.d/provd-passthrough.conf on the host",
             seconds=300,
         )
@@ -161,24 +197,14 @@ def steps_of(profile: Profile) -> Iterator[SetupStep]:
         yield SetupStep(
             title="SSH keys",
             take=script(scripts.SSH_KEYS, *profile.ssh_keys),
+            compare=partial(settings_drift.ssh_keys, keys=profile.ssh_keys),
             advice="Check the files in /root/.ssh on the host",
-        )
-    script_follows = "script_follows=yes\n" if profile.script else ""
-    for storage in profile.storage or ():
-        source = storage.pool or storage.path or storage.vgname or ""
-        options = ["--content", ",".join(storage.content)]
-        if storage.thinpool is not None:
-            source += f"/{storage.thinpool}"
-        yield SetupStep(
-            title=f"storage {storage.id}",
-            take=script(script_follows + scripts.STORAGE, storage.id, storage.type, source, *options),
-            advice="Create what is missing on the host, then add it in Proxmox VE: Datacenter → Storage",
-            state=State.JOINING,
         )
     if profile.acme is not None:
         yield SetupStep(
             title="ACME certificate",
             take=script(scripts.ACME, profile.acme.account, profile.acme.plugin or "standalone"),
+            compare=partial(settings_drift.certificate, acme=profile.acme),
             advice="Check the account and the plugin in Proxmox VE: Datacenter → ACME. Then order the "
             "certificate on the page of the node",
             seconds=300,

@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator,
 from datetime import UTC, datetime
 from importlib.resources import files
 
-from attrs import frozen
+from attrs import field, frozen
 
 from provd.domain.cluster.cluster import program_of
 from provd.domain.disks.file_systems import is_shared
@@ -151,6 +151,8 @@ class StorageDefinition(StorageSettings):
     namespace: str = ""
     encryption_key: str = ""
     """The fingerprint of the key."""
+    digest: str = field(default="", eq=False)
+    """The checksum of all definitions. With it, `pvesm set` refuses to overwrite a newer change."""
 
     @property
     def is_shared(self) -> bool:

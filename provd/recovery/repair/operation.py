@@ -36,6 +36,7 @@ from provd.store import unfinished_steps
 from provd.store.cluster import way_back
 from provd.store.database import Db
 from provd.store.host_changes import Change
+from provd.store.host_os import data_pools
 from provd.updates.steps import fencing, reboot, restart, verify
 
 SET_UP = (set_up.NETWORK, set_up.DATA_DISKS, set_up.PROFILE)
@@ -130,6 +131,13 @@ def _other_way(host: Host, unfinished: frozenset[str]) -> str:
     return ". Each step says what it waits for"
 
 
+def why_no_profile(access: ClusterAccess, host: Host) -> str:
+    """Return why provd cannot apply a profile to the host, or an empty string if it can."""
+    if host.state is not State.READY:
+        return f"{host.hostname} is {host.state}. A profile can only be applied to a ready host"
+    return "" if access.can_log_in(host) else f"{host.hostname} cannot get its profile: {NEEDS_KEY}"
+
+
 def _start_profile(
     services: Services, change: Change, host: Host, operation: Operation, options: ProfileOptions
 ) -> None:
@@ -137,15 +145,14 @@ def _start_profile(
 
     To apply only the repository, the profile must select `no-subscription`.
     """
-    if host.state is not State.READY:
-        raise Conflict(f"{host.hostname} is {host.state}. A profile can only be applied to a ready host")
-    if not services.access.can_log_in(host):
-        raise Conflict(NEEDS_KEY)
+    if reason := why_no_profile(services.access, host):
+        raise Conflict(reason)
     if (
         options.only_repository
         and services[HostProfiles].of(host).repositories is not Repositories.NO_SUBSCRIPTION
     ):
         raise Conflict(f"first set `repositories: no-subscription` in the profile of {host.hostname}")
+    data_pools.confirm(change.db, operation.id, options.pool_disks)
 
 
 def _start_repair(

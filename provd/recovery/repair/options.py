@@ -19,3 +19,5 @@ class RepairOptions(OperationOptions):
 class ProfileOptions(OperationOptions):
     only_repository: bool = False
     """Whether only the free repository of the profile is applied."""
+    pool_disks: tuple[str, ...] = ()
+    """The blank disks that the owner has confirmed for new pools."""

@@ -39,6 +39,20 @@ def finish(db: Db, operation_id: OperationId, title: str, outcome: Outcome, deta
     )
 
 
+def set_output(db: Db, operation_id: OperationId, title: str, sealed: bytes) -> None:
+    """Store the encrypted output of the operation's step with this title."""
+    query = "UPDATE profile_steps SET sealed_output = ? WHERE operation_id = ? AND title = ?"
+    db.execute(query, (sealed, operation_id, title))
+
+
+def output(db: Db, operation_id: OperationId) -> bytes | None:
+    """Return the encrypted output of the operation's failed script, or None."""
+    query = """SELECT sealed_output FROM profile_steps
+                WHERE operation_id = ? AND outcome = 'failed' AND sealed_output NOT NULL"""
+    row = db.execute(query, (operation_id,)).fetchone()
+    return row["sealed_output"] if row is not None else None
+
+
 def take_again(db: Db, operation_id: OperationId, titles: Iterable[str]) -> None:
     """Forget the results of these steps, and of those that have failed."""
     query = "DELETE FROM profile_steps WHERE operation_id = ?"

@@ -17,7 +17,6 @@ from provd.provisioning.hosts.server_type import is_placeholder
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.provisioning.preflight.view import PreflightView, preflight_check_view, report_view
 from provd.provisioning.rebuild.start import RebuildRequest, options_of
-from provd.recovery.repair.options import ProfileOptions
 from provd.status.waits import delay_of
 from provd.store import hosts, operations
 from provd.store.baremetal import hardware
@@ -257,17 +256,6 @@ def blueprint(parts: Parts) -> Blueprint:
         if body.cluster_password is not None:
             parts.proxmox.passwords.give(operation.id, body.cluster_password)
         return _started(parts, operation)
-
-    @api.post("/hosts/<id:host_id>/apply-profile")
-    @endpoint
-    async def apply_profile(
-        host_id: HostId,
-        *,
-        only_repository: Annotated[bool, "Apply only `repositories: no-subscription`."] = False,
-    ) -> Accepted[OperationView]:
-        """Apply the profile of a running cluster node again. Changes only what differs."""
-        options = ProfileOptions(only_repository=only_repository)
-        return _started(parts, await parts.operations.start(host_id, Kind.PROFILE, g.actor, options))
 
     @api.post("/hosts/<id:host_id>/repair")
     @endpoint

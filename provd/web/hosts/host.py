@@ -130,6 +130,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             else "",
             clustered=parts.proxmox.access.exists,
             can_apply_profile=parts.proxmox.access.can_log_in(host),
+            has_profile=bool(parts.host_os.setup.described_steps(host)),
             boot_progress=boot_progress_view(
                 host,
                 parts.baremetal.boot_tracker,

@@ -159,6 +159,7 @@ ROUTES = (
     ),
     RouteClass(r"/api/docs|/manual(/.+)?", Plane.OPERATOR, 0, page=True),
     RouteClass(r"/api/operations/{}/old-settings", Plane.OPERATOR, 0, read=Role.ADMIN),
+    RouteClass(r"/api/operations/{}/script-output", Plane.OPERATOR, 0, read=Role.ADMIN, secrets=True),
     RouteClass(r"/api/hosts/{}/files(/.+)?", Plane.OPERATOR, 0, read=Role.ADMIN, secrets=True),
     RouteClass(r"/api/saved-files(/{})?", Plane.OPERATOR, 0, read=Role.ADMIN, write=Role.ADMIN),
     RouteClass(r"/hosts/{}/files", Plane.OPERATOR, 0, read=Role.ADMIN, page=True, secrets=True),

@@ -2,12 +2,13 @@
 
 import re
 
-from quart import Blueprint, Response, request
+from quart import Blueprint, Response, g, request
 
 from provd.domain.activity import Level
 from provd.domain.errors import NotFound
 from provd.domain.hosts import OperationId
 from provd.domain.operations import Kind
+from provd.domain.roles import Role
 from provd.domain.updates.results import RECORDED_KINDS
 from provd.parts import Parts
 from provd.provisioning.progress.delays import ON_TIME
@@ -65,6 +66,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         return page.draw(
             **progress(parts, operation),
             operation=operation_view(parts, operation),
+            script_output=parts.host_os.setup.script_output(operation.id)
+            if g.visitor.role.includes(Role.ADMIN)
+            else "",
             cannot_be_added_again=host is not None and read(lambda db: cannot_be_added_again(db, host.id)),
             update_result=read(lambda db: results.of(db, operation.id))
             if operation.kind in RECORDED_KINDS and not operation.active

@@ -119,7 +119,7 @@ def pvesm(machine: Machine, words: list[str]) -> int:
             with changing(machine) as state:
                 if any(storage.storage == name for storage in state.storages):
                     raise Refused(f"create storage failed: storage ID '{name}' already defined")
-                state.storages.append(Storage(storage=name, type=kind))
+                state.storages.append(Storage(storage=name, type=kind, shared=kind == "nfs"))
                 _configure(state.storages[-1], options)
         case ["set", name]:
             with changing(machine) as state:

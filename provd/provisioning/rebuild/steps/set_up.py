@@ -23,6 +23,7 @@ from provd.host_os.next_boot.checks import check_next_boot
 from provd.host_os.next_boot.facts import read_next_boot
 from provd.host_os.profile import steps as profile_steps
 from provd.host_os.profile.apply import HostProfiles, run_profile_steps
+from provd.host_os.profile.host_setup import HostSetup
 from provd.host_os.restore.kernel.next_boot import keep_nic_drivers, pin_nic_names
 from provd.host_os.restore.operation_plan import restore_plan
 from provd.operations.context import Context
@@ -118,16 +119,13 @@ async def _apply_profile(state: State, context: Context) -> str:
 
     Parts that download are left out while the downloads are postponed.
     """
-    profile = context.services[HostProfiles].of(context.host)
-    steps = list(profile_steps.steps_of(profile))
+    steps = context.services[HostSetup].steps(context.host, context.operation.id)
     if any(step.downloads and step.state is state for step in steps) and await uplink.are_downloads_postponed(
         context
     ):
         steps = [step for step in steps if not step.downloads]  # This step runs again later.
     if state is State.FIRST_BOOT and _needs_free_repository(context):
         steps.insert(0, profile_steps.free_repository_step())
-    if profile.script:
-        steps.append(profile_steps.script_step(context.services[HostProfiles].scripts / profile.script))
     return await run_profile_steps(context, context.run, [step for step in steps if step.state is state])
 
 

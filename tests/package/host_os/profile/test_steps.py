@@ -3,14 +3,16 @@
 import re
 import shutil
 import subprocess
+from ipaddress import ip_address, ip_interface
 from pathlib import Path
 
 import pytest
 from attrs import evolve
 
 from provd.domain.errors import ProfileFailed
-from provd.domain.provisioning.profile import Acme, Profile, ProfileStorage, Repositories, StorageContent
-from provd.host_os.profile.steps import steps_of
+from provd.domain.provisioning.network import Interface, Management, Special, interfaces_file
+from provd.domain.provisioning.profile import Acme, Profile, Repositories
+from provd.host_os.profile.steps import network_step, steps_of
 from provd.system.ssh.ssh_client import Completed
 from support.fake_root import FakeRoot
 
@@ -43,7 +45,7 @@ def host(tmp_path: Path) -> FakeRoot:
 
 
 async def apply(host: FakeRoot, profile: Profile) -> list[str]:
-    """What each step changed. Taken again, it changes nothing."""
+    """What each step changed. It has found that drift before. Taken again, it changes nothing."""
 
     async def run(command: str, stdin: bytes = b"") -> Completed:
         done = await host.run(command, stdin)
@@ -52,9 +54,14 @@ async def apply(host: FakeRoot, profile: Profile) -> list[str]:
 
     changes = []
     for step in steps_of(profile):
+        files = host.files("run/calls")
+        drift = await step.compare(run)
+        assert host.files("run/calls") == files
         if change := await step.take(run):
             changes.append(change)
+        assert bool(drift) == bool(change)
         files = host.files("run/calls")
+        assert await step.compare(run) == []
         assert await step.take(run) == ""
         assert host.files("run/calls") == files
     return changes
@@ -165,53 +172,6 @@ async def test_devices_for_guests(host: FakeRoot) -> None:
     assert "run/provd-restart-wanted" in host.files()
 
 
-PVESM = """
-config="$PROVD_ROOT/etc/pve/storage.cfg"
-case "$1" in
-    add) printf '%s: %s\\n\\tnodes %s\\n\\n' "$2" "$3" "$5" >>"$config";;
-    set) sed -i "s/nodes pve1$/nodes $4/" "$config";;
-esac
-"""
-
-
-async def test_storage_on_what_exists(host: FakeRoot) -> None:
-    """Defines it, or adds the host to its nodes. Nothing is created on a disk."""
-    host.program("hostname", "echo pve3\n")
-    host.program("pvesm", PVESM)
-    host.program("zfs", '[ "$2" = tank ]\n')
-    (host.root / "mnt/backup").mkdir(parents=True)
-    host.put("etc/pve/storage.cfg", "zfspool: tank\n\tnodes pve1\n\ndir: local\n\tpath /var/lib/vz\n\n")
-    tank = ProfileStorage(id="tank", pool="tank", content=(StorageContent.IMAGES, StorageContent.ROOTDIR))
-    backup = ProfileStorage(id="backup", path="/mnt/backup", content=(StorageContent.BACKUP,))
-    assert await apply(host, Profile(storage=(tank, backup))) == ["tank", "/mnt/backup"]
-    assert "pvesm set tank --nodes pve1,pve3" in host.calls()
-    assert "pvesm add dir backup --nodes pve3 --path /mnt/backup --content backup" in host.calls()
-    for missing in (evolve(tank, pool="gone"), evolve(backup, path="/mnt/gone")):
-        with pytest.raises(ProfileFailed):
-            await apply(host, Profile(storage=(missing,)))
-    assert host.read("etc/pve/storage.cfg").count(":") == 3
-
-
-async def test_a_thin_pool_must_exist_and_not_only_its_volume_group(host: FakeRoot) -> None:
-    """That holds for the pool of the profile, and for that of the cluster's entry with the same ID."""
-    host.program("hostname", "echo pve3\n")
-    host.program("pvesm", PVESM)
-    host.program("vgs")
-    host.program("lvs", '[ "$1" = pve/data ]\n')
-    host.put("etc/pve/storage.cfg", "lvmthin: vms\n\tthinpool vms\n\tvgname pve\n\tnodes pve1\n\n")
-    data = ProfileStorage(id="data", vgname="pve", thinpool="data", content=(StorageContent.IMAGES,))
-    with pytest.raises(ProfileFailed):
-        await apply(host, Profile(storage=(evolve(data, thinpool="vms"),)))
-    with pytest.raises(ProfileFailed, match="vms needs the thin pool pve/vms"):
-        await apply(host, Profile(storage=(evolve(data, id="vms"),)))
-    await apply(host, Profile(storage=(data,)))
-    assert [call for call in host.calls() if call.startswith("pvesm")] == [
-        "pvesm add lvmthin data --nodes pve3 --vgname pve --thinpool data --content images"
-    ]
-    await apply(host, Profile(storage=(evolve(data, id="vms", thinpool="vms"),), script="makes-the-pool.sh"))
-    assert "pvesm set vms --nodes pve1,pve3" in host.calls()
-
-
 async def test_a_certificate_for_the_name_of_the_host(host: FakeRoot) -> None:
     """Ordered once."""
     host.program("hostname", "echo pve3.lab.example\n")
@@ -222,3 +182,76 @@ async def test_a_certificate_for_the_name_of_the_host(host: FakeRoot) -> None:
         "pvenode config set --acme account=default --acmedomain0 domain=pve3.lab.example,plugin=cloudflare",
         "pvenode acme cert order",
     ]
+
+
+async def drift_of(host, profile):
+    found = [drift for step in steps_of(profile) for drift in await step.compare(host.run)]
+    return [(drift.setting, drift.old, drift.new) for drift in found]
+
+
+async def test_drift_has_the_old_and_the_new_value(host):
+    host.put("etc/chrony/chrony.conf", "pool 2.debian.pool.ntp.org iburst\n")
+    host.put("etc/resolv.conf", "nameserver 192.0.2.1\nsearch lab.example\n")
+    host.program("dpkg-query", '[ "$4" = htop ] && printf installed\n')
+    await apply(host, Profile(kernel_arguments=("nosmt",), ssh_keys=("ssh-ed25519 AAAA0123456789 old",)))
+    profile = Profile(
+        dns=("192.0.2.53",),
+        ntp=("ntp.lab.example",),
+        packages=("htop", "iperf3"),
+        kernel_arguments=("iommu=pt",),
+        ssh_keys=("ssh-ed25519 AAAA9876543210 new",),
+    )
+
+    assert await drift_of(host, profile) == [
+        ("DNS servers", "192.0.2.1", "192.0.2.53"),
+        ("time servers", "2.debian.pool.ntp.org", "ntp.lab.example"),
+        ("package iperf3", "", "installed"),
+        ("kernel arguments", "nosmt", "iommu=pt"),
+        ("SSH key", "ssh-ed25519 …23456789 old", ""),
+        ("SSH key", "", "ssh-ed25519 …76543210 new"),
+    ]
+
+
+async def test_another_order_of_lines_is_no_drift_and_stays(host):
+    profile = Profile(dns=("192.0.2.1",), kernel_arguments=("nosmt",), ssh_keys=("ssh-ed25519 BBBB me",))
+    host.put("etc/resolv.conf", "nameserver 192.0.2.1\nsearch lab.example\n")
+    await apply(host, profile)
+    for path in ("etc/kernel/cmdline", "root/.ssh/authorized_keys2"):
+        host.put(path, host.read(path).replace("nosmt", "nosmt quiet") + "# by hand\n")
+
+    assert await apply(host, profile) == []
+
+
+async def test_a_change_by_hand_is_drift(host):
+    profile = Profile(kernel_arguments=("nosmt",))
+    await apply(host, profile)
+    host.put("etc/kernel/cmdline", "root=ZFS=rpool\n")
+
+    assert await drift_of(host, profile) == [
+        ("/etc/kernel/cmdline", "root=ZFS=rpool", "root=ZFS=rpool nosmt")
+    ]
+    assert await apply(host, profile) == ["nosmt"]
+
+
+async def test_a_step_that_has_written_its_files_and_then_failed_leaves_drift(host):
+    profile = Profile(kernel_arguments=("nosmt",))
+    host.program("update-grub", "exit 1\n")
+    with pytest.raises(ProfileFailed):
+        await apply(host, profile)
+    host.program("update-grub")
+
+    assert await apply(host, profile) == ["nosmt"]
+
+
+async def test_network_drift_names_the_interface(host):
+    bridge = Interface(name="vmbr0", bridge_ports=("eno1",), address=Special.MANAGEMENT)
+    written = interfaces_file([bridge], Management(ip_interface("192.0.2.5/24"), ip_address("192.0.2.1")))
+    host.put("etc/network/interfaces", written)
+    assert await network_step([bridge]).compare(host.run) == []
+
+    [drift] = await network_step([evolve(bridge, bridge_vlan_aware=True)]).compare(host.run)
+    assert drift.setting == "network vmbr0"
+    assert drift.new.removeprefix(drift.old) == ", bridge-vlan-aware yes, bridge-vids 2-4094"
+
+    host.put("etc/network/interfaces", f"{written}source /root/more\n")
+    assert [drift.setting for drift in await network_step([bridge]).compare(host.run)] == ["network"]

@@ -1,0 +1,16 @@
+"""A difference between a running node and its profile."""
+
+from attrs import frozen
+
+
+@frozen
+class Drift:
+    setting: str
+    old: str
+    """What the node has. Empty: nothing."""
+    new: str
+    """What the profile asks for."""
+    obstacle: str = ""
+    """Why provd does not make this change, and what the owner can do."""
+    pool_disks: tuple[str, ...] = ()
+    """The blank disks of a new pool, if the owner has to confirm them."""

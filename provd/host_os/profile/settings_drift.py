@@ -1,0 +1,124 @@
+"""Reads how the settings of a node differ from its profile.
+
+Each function stands for one script of `provd.host_os.scripts`, and returns what that script would change.
+"""
+
+from collections.abc import Sequence
+
+from provd.domain.errors import Invalid, ProfileFailed
+from provd.domain.provisioning.drift import Drift
+from provd.domain.provisioning.network import Interface, find_management, interfaces_file
+from provd.domain.provisioning.profile import Acme, Profile
+from provd.domain.text.untrusted_json import one_line
+from provd.host_os import scripts
+from provd.host_os.restore.interfaces import stanzas
+from provd.host_os.scripts import Run, read_script
+
+LONGEST_VALUE = 1000
+
+_SHOW = 'show() { [ ! -e "$r/$1" ] || sed -n "$2" "$r/$1"; }\n'
+_NTP = """\
+show etc/chrony/chrony.conf 's/^pool  *\\([^ ]*\\).*/\\1/p' || exit
+show etc/chrony/sources.d/provd.sources 's/^server \\(.*\\) iburst$/\\1/p; t; p'
+"""
+_KERNEL = """\
+show etc/default/grub.d/provd-profile.cfg 's/^GRUB_CMDLINE_LINUX_DEFAULT="$[A-Z_]* \\(.*\\)"$/\\1/p'
+"""
+_KEYS = "show root/.ssh/authorized_keys2 '/^# Profile in provd$/,/^# End of the profile$/{/^#/!p;}'"
+
+
+async def network(run: Run, interfaces: Sequence[Interface]) -> list[Drift]:
+    """Return a difference for each interface whose options would change, or else one for the file."""
+    present = await read_script(run, 'cat "$r/etc/network/interfaces"')
+    try:
+        wanted = interfaces_file(interfaces, find_management(present))
+    except Invalid as exc:
+        raise ProfileFailed(str(exc)) from exc
+    old, new = _options_by_interface(present), _options_by_interface(wanted)
+    found = [
+        Drift(f"network {name}", _shown(old.get(name, ())), _shown(new.get(name, ())))
+        for name in dict.fromkeys([*old, *new])
+        if sorted(old.get(name, ())) != sorted(new.get(name, ()))
+    ]
+    if found or present == wanted:
+        return found
+    return [Drift("network", "these interfaces, in a file with other lines", "the file of the profile")]
+
+
+def _options_by_interface(text: str) -> dict[str, list[str]]:
+    options: dict[str, list[str]] = {}
+    for stanza in stanzas(text):
+        lines = [stanza.method, *(f"{key} {value}" for key, value in stanza.options)]
+        options.setdefault(one_line(stanza.name), []).extend(lines)
+    return options
+
+
+async def dns(run: Run, servers: Sequence[str]) -> list[Drift]:
+    return _differs("DNS servers", (await read_script(run, scripts.DNS_SERVERS)).split(), servers)
+
+
+async def ntp(run: Run, servers: Sequence[str]) -> list[Drift]:
+    found = _differs("time servers", await _lines(run, _NTP), servers)
+    return found or await _interrupted(run, "time servers", "ntp")
+
+
+async def packages(run: Run, profile: Profile) -> list[Drift]:
+    script = scripts.MISSING_PACKAGES + 'echo "$missing"'
+    missing = await read_script(
+        run, script, "microcode" if profile.microcode else "", *profile.packages or ()
+    )
+    return [Drift(f"package {name}", "", "installed") for name in missing.split()]
+
+
+async def kernel_arguments(run: Run, arguments: Sequence[str]) -> list[Drift]:
+    """Compare the arguments that GRUB gets from the profile, and those that proxmox-boot-tool gets."""
+    setting = "kernel arguments"
+    if found := _differs(setting, " ".join(await _lines(run, _KERNEL)).split(), arguments):
+        return found
+    for line in await _lines(run, "show etc/kernel/cmdline 1p"):
+        if missing := [argument for argument in arguments if argument not in line.split()]:
+            return [Drift("/etc/kernel/cmdline", _shown([line]), _shown([" ".join([line, *missing])]))]
+    return await _interrupted(run, setting, "kernel")
+
+
+async def pci_passthrough(run: Run, ids: Sequence[str]) -> list[Drift]:
+    present = await _lines(run, "show etc/modprobe.d/provd-passthrough.conf 's/^options vfio-pci ids=//p'")
+    found = _differs("PCI passthrough", ",".join(present).split(","), ids)
+    return found or await _interrupted(run, "PCI passthrough", "passthrough")
+
+
+async def ssh_keys(run: Run, keys: Sequence[str]) -> list[Drift]:
+    """Return a difference for each key that the profile adds, or has had earlier."""
+    present = await _lines(run, _KEYS)
+    return [
+        *(Drift("SSH key", _short_key(key), "") for key in present if key not in keys),
+        *(Drift("SSH key", "", _short_key(key)) for key in keys if key not in present),
+    ]
+
+
+def _short_key(line: str) -> str:
+    """Return a public key with only the end of its data, like `ssh-ed25519 …q6ibwYC admin@lab`."""
+    return one_line(" ".join(f"…{word[-8:]}" if word.startswith("AAAA") else word for word in line.split()))
+
+
+async def certificate(run: Run, acme: Acme) -> list[Drift]:
+    has_one = await read_script(run, '[ ! -e "$r/etc/pve/local/pveproxy-ssl.pem" ] || echo yes')
+    return [] if has_one else [Drift("ACME certificate", "", f"ordered with the account {acme.account}")]
+
+
+async def _interrupted(run: Run, setting: str, name: str) -> list[Drift]:
+    """Return a difference if a script has written its files, but not reached its end. See `until_done`."""
+    is_pending = await read_script(run, '[ ! -e "$r/var/lib/provd-pending-$1" ] || echo yes', name)
+    return [Drift(setting, "written, but not in effect", "in effect")] if is_pending else []
+
+
+async def _lines(run: Run, script: str) -> list[str]:
+    return (await read_script(run, _SHOW + script)).splitlines()
+
+
+def _differs(setting: str, old: Sequence[str], new: Sequence[str]) -> list[Drift]:
+    return [Drift(setting, _shown(old), _shown(new))] if list(old) != list(new) else []
+
+
+def _shown(values: Sequence[str]) -> str:
+    return one_line(", ".join(values), LONGEST_VALUE)

@@ -1,0 +1,136 @@
+"""Shows how running nodes differ from their profiles, and applies a profile."""
+
+from collections.abc import Sequence
+from typing import Annotated, TypedDict
+
+import trio
+from attrs import frozen
+from quart import Blueprint, Response, g
+
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host, HostId, OperationId
+from provd.domain.operations import Kind
+from provd.host_os.profile.host_setup import Comparison
+from provd.parts import Parts
+from provd.recovery.repair.operation import why_no_profile
+from provd.recovery.repair.options import ProfileOptions
+from provd.store import hosts, operations
+from provd.store.database import now
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, operation_view
+from provd.web.rendering import fragment, wants_fragment
+
+AT_ONCE = 8
+"""How many nodes are read at the same time."""
+
+
+class DifferenceView(TypedDict):
+    setting: str
+    old: str
+    """What the node has. Empty: nothing."""
+    new: str
+    """What the profile asks for. Empty: provd removes what it has added for an earlier profile."""
+    obstacle: str
+    """Why provd does not make this change, and what you can do."""
+
+
+class DriftView(TypedDict):
+    host_id: HostId
+    hostname: str
+    differences: Sequence[DifferenceView]
+    unread: Sequence[str]
+    """What provd could not compare, and why. There may be more differences then."""
+    script: str
+    """The profile's script, if it has run on the node in this version. Otherwise that is a difference."""
+    pool_disks: Sequence[str]
+    """The blank disks of new pools that the profile does not name. To confirm them, send them back."""
+
+
+class DriftList(TypedDict):
+    hosts: Sequence[DriftView]
+    skipped: Sequence[str]
+    """Why each other host is left out."""
+
+
+class ScriptOutputView(TypedDict):
+    output: str
+    """Empty unless the script has failed."""
+
+
+@frozen(kw_only=True)
+class ProfileRequest:
+    pool_disks: tuple[str, ...] = ()
+    """Your consent to new pools on these blank disks, from the host's differences."""
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes for profiles."""
+    routes = Blueprint("profile", __name__, url_prefix="/api")
+
+    @routes.get("/drift")
+    @endpoint
+    async def list_drift() -> DriftList:
+        """Read all running nodes, and list how each differs from its profile."""
+        everyone = parts.store.read(hosts.everyone)
+        reasons = {host.id: why_no_profile(parts.proxmox.access, host) for host in everyone}
+        nodes = [host for host in everyone if not reasons[host.id]]
+        views: dict[HostId, DriftView] = {}
+        limit = trio.CapacityLimiter(AT_ONCE)
+
+        async def read(host: Host) -> None:
+            async with limit:
+                views[host.id] = await _drift_view(parts, host)
+
+        async with trio.open_nursery() as nursery:
+            for host in nodes:
+                nursery.start_soon(read, host)
+        return {"hosts": [views[host.id] for host in nodes], "skipped": [*filter(None, reasons.values())]}
+
+    @routes.get("/hosts/<id:host_id>/drift")
+    @endpoint
+    async def show_drift(host_id: HostId) -> DriftView | Response:
+        """Read a running node, and show how it differs from its profile. Nothing changes."""
+        host = parts.app_state.host(host_id)
+        if reason := why_no_profile(parts.proxmox.access, host):
+            raise Conflict(reason)
+        view = await _drift_view(parts, host)
+        return fragment("hosts/drift.html", drift=view, checked_at=now()) if wants_fragment() else view
+
+    @routes.post("/hosts/<id:host_id>/apply-profile")
+    @endpoint
+    async def apply_profile(
+        host_id: HostId,
+        body: ProfileRequest,
+        *,
+        only_repository: Annotated[bool, "Apply only `repositories: no-subscription`."] = False,
+    ) -> Accepted[OperationView]:
+        """Apply the profile of a running cluster node again. Changes only what differs."""
+        options = ProfileOptions(only_repository=only_repository, pool_disks=body.pool_disks)
+        operation = await parts.operations.start(host_id, Kind.PROFILE, g.actor, options)
+        return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
+
+    @routes.get("/operations/<id:operation_id>/script-output")
+    @endpoint
+    async def show_script_output(operation_id: OperationId) -> ScriptOutputView:
+        """Show the last lines of the profile's script, if it has failed in this operation."""
+        operation = parts.store.read(lambda db: operations.get(db, operation_id))
+        return {"output": parts.host_os.setup.script_output(operation.id)}
+
+    return routes
+
+
+async def _drift_view(parts: Parts, host: Host) -> DriftView:
+    """Compare a node with its profile. One on which an operation runs is not read."""
+    busy = parts.store.read(lambda db: operations.busy(db, host))
+    found = Comparison(unread=[busy]) if busy else await parts.host_os.setup.compare(host)
+    return {
+        "host_id": host.id,
+        "hostname": host.hostname,
+        "differences": [
+            {"setting": drift.setting, "old": drift.old, "new": drift.new, "obstacle": drift.obstacle}
+            for drift in found.differences
+        ],
+        "unread": found.unread,
+        "script": found.script,
+        "pool_disks": [disk for drift in found.differences for disk in drift.pool_disks],
+    }

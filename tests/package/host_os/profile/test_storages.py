@@ -1,0 +1,137 @@
+"""The storages of a profile on what exists, with a stand-in for the cluster's definitions."""
+
+import json
+
+import pytest
+from attrs import evolve
+
+from provd.domain.errors import ProfileFailed
+from provd.domain.provisioning.profile_storage import ProfileStorage
+from provd.host_os.profile.storages import set_up_storage, storage_drift
+from support.fake_root import FakeRoot
+
+TANK = ProfileStorage(id="tank", pool="tank", content=("images", "rootdir"))
+NAS = ProfileStorage(id="nas", server="nas.lan", export="/my files/$(id)", content=("backup",))
+THIN = ProfileStorage(id="vms", vgname="pve", thinpool="data", content=("images",))
+TANK_ROW = {"storage": "tank", "type": "zfspool", "pool": "tank", "content": "rootdir,images"}
+NAS_ROW = {
+    "storage": "nas",
+    "type": "nfs",
+    "server": "nas.lan",
+    "export": NAS.export,
+    "content": "backup,iso",
+}
+
+
+@pytest.fixture
+def host(tmp_path):
+    host = FakeRoot(tmp_path)
+    host.program("hostname", "echo pve3.lab.example\n")
+    host.program("pvesh", 'cat "$PROVD_ROOT/storages.json"\n')
+    host.program("pvesm", '[ "$1" != status ] || echo "$3 nfs active 9 1 8 11%"\n')
+    host.program("zfs", '[ "$2" = tank ]\n')
+    host.program("vgs")
+    host.program("lvs", '[ "$1" = pve/data ]\n')
+    define(host)
+    return host
+
+
+def define(host, *rows):
+    host.put("storages.json", json.dumps(rows))
+
+
+def changes(host):
+    return [call for call in host.calls() if call.startswith(("pvesm add", "pvesm set"))]
+
+
+async def drift(host, storage):
+    found = await storage_drift(host.run, storage, None)
+    assert changes(host) == []
+    return [(item.setting, item.old, item.new, bool(item.obstacle)) for item in found]
+
+
+@pytest.mark.parametrize(
+    ("storage", "options"),
+    [
+        (TANK, "zfspool tank --pool tank --content images,rootdir"),
+        (THIN, "lvmthin vms --vgname pve --thinpool data --content images"),
+        (NAS, "nfs nas --server nas.lan --export /my files/$(id) --content backup"),
+        (ProfileStorage(id="own", path="/run", content=("iso",)), "dir own --path /run --content iso"),
+    ],
+    ids=["ZFS", "thin", "NFS", "directory"],
+)
+async def test_a_missing_definition_is_added_for_this_node(host, storage, options):
+    [(setting, old, _, stays)] = await drift(host, storage)
+    assert (setting, old, stays) == (f"storage {storage.id}", "", False)
+
+    await set_up_storage(host.run, storage, None)
+
+    assert changes(host) == [f"pvesm add {options} --nodes pve3"]
+
+
+async def test_an_existing_definition_only_gets_the_node(host):
+    define(host, NAS_ROW | {"nodes": "pve1,pve2", "server": "192.0.2.9", "content": "iso", "digest": "abc"})
+    assert await drift(host, NAS) == [
+        ("nodes of storage nas", "pve1,pve2", "pve1,pve2,pve3", False),
+        ("storage nas", f"nfs 192.0.2.9:{NAS.export}", f"nfs nas.lan:{NAS.export}", True),
+        ("content of storage nas", "iso", "backup", True),
+    ]
+
+    await set_up_storage(host.run, NAS, None)
+
+    assert changes(host) == ["pvesm set nas --nodes pve1,pve2,pve3 --digest abc"]
+
+
+@pytest.mark.parametrize("nodes", [{}, {"nodes": "pve1,PVE3"}], ids=["all nodes", "listed"])
+async def test_a_storage_that_the_node_has_is_left_alone(host, nodes):
+    define(host, TANK_ROW | nodes, NAS_ROW | nodes)
+    for storage in (TANK, NAS):
+        assert await set_up_storage(host.run, storage, None) == ""
+        assert await drift(host, storage) == []
+
+
+async def test_a_node_that_is_added_at_the_same_time_stays(host):
+    define(host, TANK_ROW | {"nodes": "pve1", "digest": "old"})
+    host.put("newer.json", json.dumps([TANK_ROW | {"nodes": "pve1,pve2", "digest": "new"}]))
+    host.program(
+        "pvesm",
+        'cd "$PROVD_ROOT"; [ "$6" != new ] || exit 0; mv newer.json storages.json\n'
+        'echo "update storage failed: detected modified configuration - file changed" >&2; exit 255\n',
+    )
+
+    await set_up_storage(host.run, TANK, None)
+
+    assert changes(host)[-1] == "pvesm set tank --nodes pve1,pve2,pve3 --digest new"
+
+
+@pytest.mark.parametrize(
+    ("storage", "row", "words"),
+    [
+        (evolve(TANK, pool="gone"), NAS_ROW, "gone does not exist"),
+        (evolve(THIN, thinpool="vms"), NAS_ROW, "pve/vms does not exist"),
+        (ProfileStorage(id="own", path="/gone", content=("iso",)), NAS_ROW, "/gone does not exist"),
+        (
+            TANK,
+            TANK_ROW | {"pool": "other", "nodes": "pve1"},
+            "other, which the cluster's storage tank needs",
+        ),
+        (NAS, TANK_ROW | {"storage": "nas", "nodes": "pve1"}, "storage nas is zfspool tank"),
+        (NAS, NAS_ROW | {"storage": "synology"}, "this export as synology"),
+        (evolve(TANK, disks=("WX1",)), TANK_ROW | {"pool": "other"}, "storage tank is zfspool other"),
+    ],
+    ids=["pool", "thin pool", "directory", "the cluster's pool", "type", "same export", "new pool"],
+)
+async def test_a_storage_that_cannot_work_changes_nothing(host, storage, row, words):
+    define(host, row)
+    [found] = await storage_drift(host.run, storage, None)
+    assert words in found.obstacle
+    with pytest.raises(ProfileFailed, match=words):
+        await set_up_storage(host.run, storage, None)
+    assert changes(host) == []
+
+
+async def test_an_export_that_the_node_cannot_mount_is_a_failure(host):
+    define(host, NAS_ROW)
+    host.program("pvesm", 'echo "mount error: access denied by server" >&2; echo "nas nfs inactive 0 0 0"\n')
+    with pytest.raises(ProfileFailed, match="not active: mount error: access denied"):
+        await set_up_storage(host.run, NAS, None)
