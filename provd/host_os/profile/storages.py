@@ -37,11 +37,11 @@ pvesm add "$@" >&2
 """
 
 # Adding a node to a definition mounts nothing, and pvesm ends with 0 for a storage that it cannot mount.
-_REQUIRE_ACTIVE = """\
+_WHY_INACTIVE = """\
 status="$(pvesm status --storage "$1" 2>&1)"
 printf '%s\\n' "$status" | awk '$3 == "active" { print $1 }' | grep -qxF -- "$1" && exit
-echo "it is not active: $(printf '%s\\n' "$status" | head -n 1)" >&2
-exit 1
+reason="$(printf '%s\\n' "$status" | sed '/^Name /,$d' | tail -n 1)"
+echo "the node cannot mount it${reason:+: $reason}. Check that the server exports it to this node"
 """
 
 _CHANGED_MEANWHILE = ("detected modified configuration", "already defined")
@@ -70,9 +70,8 @@ async def set_up_storage(run: Run, storage: ProfileStorage, pools: DataPools) ->
         node, definitions = await _read(run)
         if conflict := _conflict(storage, definitions):
             raise ProfileFailed(conflict)
-    is_disabled = storage.id in definitions and definitions[storage.id].disable
-    if storage.type == "nfs" and not is_disabled:
-        await run_script(run, _REQUIRE_ACTIVE, storage.id)
+    if inactive := await _why_inactive(run, storage, definitions):
+        raise ProfileFailed(inactive)
     return "; ".join(filter(None, changes))
 
 
@@ -94,6 +93,8 @@ async def storage_drift(run: Run, storage: ProfileStorage, pools: DataPools) -> 
         return [*found, Drift(setting, "", f"{_described(storage)} for {', '.join(storage.content)}")]
     if not entry.is_on(node):
         found.append(Drift(f"nodes of {setting}", one_line(entry.nodes), one_line(f"{entry.nodes},{node}")))
+    elif inactive := await _why_inactive(run, storage, definitions):
+        found.append(Drift(setting, "inactive", "active", inactive))
     return [*found, *_kept_differences(storage, entry)]
 
 
@@ -146,6 +147,14 @@ async def _missing(run: Run, storage: ProfileStorage, definitions: Definitions) 
             create = "Create it" if storage.type in ("dir", "lvm") else "Create it, or name blank `disks`"
             return f"{one_line('/'.join(place))}{whose} does not exist. {create} for the storage"
     return ""
+
+
+async def _why_inactive(run: Run, storage: ProfileStorage, definitions: Definitions) -> str:
+    """Return why the node cannot use an NFS storage that is enabled for it, or an empty text."""
+    is_disabled = storage.id in definitions and definitions[storage.id].disable
+    if storage.type != "nfs" or is_disabled:
+        return ""
+    return await run_script(run, _WHY_INACTIVE, storage.id, limit=500)
 
 
 async def _define(run: Run, storage: ProfileStorage, node: str, entry: StorageDefinition | None) -> str:

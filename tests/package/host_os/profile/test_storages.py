@@ -132,6 +132,9 @@ async def test_a_storage_that_cannot_work_changes_nothing(host, storage, row, wo
 
 async def test_an_export_that_the_node_cannot_mount_is_a_failure(host):
     define(host, NAS_ROW)
-    host.program("pvesm", 'echo "mount error: access denied by server" >&2; echo "nas nfs inactive 0 0 0"\n')
-    with pytest.raises(ProfileFailed, match="not active: mount error: access denied"):
+    host.program(
+        "pvesm", 'echo "mount error: access denied by server" >&2; echo "Name Type\nnas nfs inactive"\n'
+    )
+    assert await drift(host, NAS) == [("storage nas", "inactive", "active", True)]
+    with pytest.raises(ProfileFailed, match="cannot mount it: mount error: access denied by server"):
         await set_up_storage(host.run, NAS, None)
