@@ -19,11 +19,14 @@ from deploy.lab.vm_lab.iso.proxmox_api import ProxmoxApi
 CLUSTER_NAME = "trial"
 SERVICES = ("corosync", "pve-cluster", "pvedaemon", "pveproxy", "pvestatd", "pve-ha-crm", "pve-ha-lrm")
 MARKER_FILE = "/etc/trial-marker"
-GUEST_STORAGE = "local-lvm"
+DATA_STORAGE = "guests"
+"""The storage in the data pool of the second node."""
 VOLUME_OWNER = 9999
 VOLUME = f"vm-{VOLUME_OWNER}-disk-0"
 LIST_VOLUMES = "lvs --noheadings --options lv_name pve"
-THIN_POOL = "data"
+LIST_DATASETS = "zfs list -H -r -o name rpool/data"
+GUEST_POOL = "data"
+"""The installer's thin pool or dataset for guests."""
 SSH_TO_NODE = (
     "PVE::Cluster::cfs_update(); "
     'exec(@{PVE::SSHInfo::ssh_info_to_command(PVE::SSHInfo::get_ssh_info($ARGV[0]))}, "hostname") or die $!'
@@ -39,6 +42,9 @@ class Node:
     address: str
     mac: str
     data_disk: Path
+    is_zfs: bool = False
+    has_pool: bool = False
+    """Whether its profile asks for `DATA_STORAGE`."""
     password: str
     """The one that root has to have."""
     api: ProxmoxApi
@@ -46,6 +52,10 @@ class Node:
     """Shows what the judge waits for."""
     run: Callable[[str], Awaitable[CompletedProcess[str]]]
     """Runs a shell command as root."""
+
+    @property
+    def guest_storage(self) -> str:
+        return "local-zfs" if self.is_zfs else "local-lvm"
 
     async def read(self, command: str) -> str:
         """Return the output of a command that has to succeed."""
@@ -121,7 +131,9 @@ async def _check_storages(node: Node) -> None:
     node.note(f"Checking the storages of {node.name}")
     rows = [line.split() for line in (await node.read("pvesm status")).splitlines()[1:]]
     states = {row[0]: row[2] for row in rows if len(row) > 2}
-    for storage in sorted({"local", GUEST_STORAGE, *states}):
+    if not node.has_pool and states.get(DATA_STORAGE) == "disabled":  # It is for the other node.
+        del states[DATA_STORAGE]
+    for storage in sorted({"local", node.guest_storage, *([DATA_STORAGE] * node.has_pool), *states}):
         if (state := states.get(storage, "missing")) != "active":
             raise Failed(f"The storage {storage} is {state} on {node.name}")
 
@@ -170,21 +182,23 @@ async def _check_ssh(node: Node, other: Node) -> None:
 async def check_volume(node: Node) -> None:
     """Check that the disk of a guest can be created and freed.
 
-    LVM has to confirm both, because `pvesm free` succeeds also if its task fails.
+    LVM or ZFS has to confirm both, because `pvesm free` succeeds also if its task fails.
     """
-    node.note(f"Creating and freeing a volume on {GUEST_STORAGE} of {node.name}")
-    await node.read(f"pvesm alloc {GUEST_STORAGE} {VOLUME_OWNER} {VOLUME} 4M")
+    storage = node.guest_storage
+    node.note(f"Creating and freeing a volume on {storage} of {node.name}")
+    await node.read(f"pvesm alloc {storage} {VOLUME_OWNER} {VOLUME} 4M")
     if VOLUME not in await _volumes(node):
-        raise Failed(f"`pvesm alloc` has created no volume on {GUEST_STORAGE} of {node.name}")
-    await node.read(f"pvesm free {GUEST_STORAGE}:{VOLUME}")
+        raise Failed(f"`pvesm alloc` has created no volume on {storage} of {node.name}")
+    await node.read(f"pvesm free {storage}:{VOLUME}")
     if VOLUME in await _volumes(node):
-        raise Failed(f"`pvesm free` has left {VOLUME} on {GUEST_STORAGE} of {node.name}")
+        raise Failed(f"`pvesm free` has left {VOLUME} on {storage} of {node.name}")
 
 
 async def _volumes(node: Node) -> list[str]:
-    names = (await node.read(LIST_VOLUMES)).split()
-    if THIN_POOL not in names:
-        raise Failed(f"On {node.name}, `{LIST_VOLUMES}` does not list the thin pool")
+    command, kind = (LIST_DATASETS, "dataset") if node.is_zfs else (LIST_VOLUMES, "thin pool")
+    names = [name.rpartition("/")[2] for name in (await node.read(command)).split()]
+    if GUEST_POOL not in names:
+        raise Failed(f"On {node.name}, `{command}` does not list the {kind}")
     return names
 
 
@@ -242,4 +256,6 @@ async def boot_of(node: Node) -> str:
 
 
 async def _file_system(node: Node) -> str:
+    if node.is_zfs:
+        return await node.read("zpool get -H -o value guid rpool | grep .")
     return await node.read("findmnt --noheadings --output UUID / | grep .")

@@ -3,6 +3,7 @@
 import os
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
+from copy import deepcopy
 from functools import partial
 from pathlib import Path
 from uuid import NAMESPACE_DNS, uuid5
@@ -15,13 +16,13 @@ from deploy.lab.cluster.node import shadow
 from deploy.lab.vm_guest.packages import unpacked
 from deploy.lab.vm_lab import processes
 from deploy.lab.vm_lab.daemon import HTTP_PORT, Provd, api_client, provisioning
-from deploy.lab.vm_lab.iso import inventory
+from deploy.lab.vm_lab.iso import inventory, pool
 from deploy.lab.vm_lab.iso.inventory import Inventory
 from deploy.lab.vm_lab.iso.judge import Node
 from deploy.lab.vm_lab.iso.login import Login
 from deploy.lab.vm_lab.iso.machine import BlankMachine
 from deploy.lab.vm_lab.iso.options import BootMode, Options
-from deploy.lab.vm_lab.iso.owner import SERVER_TYPE
+from deploy.lab.vm_lab.iso.owner import POOL_TYPE, SERVER_TYPE
 from deploy.lab.vm_lab.iso.proxmox_api import ProxmoxApi
 from deploy.lab.vm_lab.iso.state import TrialState
 from deploy.lab.vm_lab.lan import ROUTER, Lan, dnsmasq, open_lan
@@ -30,7 +31,7 @@ from deploy.lab.vm_lab.port_forward import forwarded
 ADDRESSES = {"pve1": "10.77.0.11", "pve2": "10.77.0.12"}
 """The first is static. The second comes by DHCP, and the router reserves it."""
 BOOT_DISK = "largest nvme"
-"""The machines have two NVMe disks, whose kernel names can swap at each boot."""
+"""The machines have several NVMe disks, whose kernel names can swap at each boot."""
 PROXMOX_PORT = 8006
 REQUEST_SECONDS = 900.0
 """provd runs the checks of an operation while its request waits."""
@@ -51,6 +52,7 @@ class IsoLab:
     login: Login
     inventory: Inventory
     loader_dir: Path
+    is_zfs: bool
     proxmox_urls: dict[str, str]
     """Where this computer reaches the web interface of each node."""
 
@@ -60,6 +62,8 @@ class IsoLab:
             address=machine.address,
             mac=machine.mac,
             data_disk=machine.data_disk,
+            is_zfs=self.is_zfs,
+            has_pool=machine.has_pool,
             password=self.login.passwords[machine.address],
             api=ProxmoxApi(machine.name, self.proxmox_urls[machine.name]),
             note=note,
@@ -102,6 +106,7 @@ async def open_iso_lab(state: TrialState, port: int, token: str, *, has_kvm: boo
                 lan, {address: state.progress.password_of(name) for name, address in ADDRESSES.items()}
             ),
             inventory=servers,
+            is_zfs=state.progress.is_zfs,
             proxmox_urls={
                 name: f"https://127.0.0.1:{await forward(lan.lan, 0, (address, PROXMOX_PORT))}"
                 for name, address in ADDRESSES.items()
@@ -135,6 +140,7 @@ def _machine(name: str, directory: Path, lan: Lan, *, has_kvm: bool) -> BlankMac
         lan=lan,
         tap=lan.add_tap(),
         has_kvm=has_kvm,
+        has_pool=name == "pve2",
     )
 
 
@@ -145,7 +151,7 @@ def write_configuration(state: TrialState, options: Options, lab: IsoLab, *, has
         "credentials": {"root_password_hash": shadow.hashed(state.progress.root_password)},
         "infrastructure": {
             "base_url": f"http://{ROUTER}:{inventory.PORT}{inventory.BASE}",
-            "server_type_map": {SERVER_TYPE: inventory.TYPE_ID},
+            "server_type_map": dict.fromkeys((SERVER_TYPE, POOL_TYPE), inventory.TYPE_ID),
         },
     }
     document["pxe"]["loader_dir"] = str(lab.loader_dir)
@@ -164,5 +170,9 @@ def write_configuration(state: TrialState, options: Options, lab: IsoLab, *, has
         server_type["boot_mode"] = options.boot_mode.value
         # In this mode, only a serial number can select a disk. The first node names its own.
         server_type["boot_disk"] = lab.machines[-1].system_serial
+    if options.zfs:
+        server_type |= {"filesystem": "zfs", "raid": "raid0"}
+    storage = pool.storage_on(lab.machines[-1].pool_serial, is_zfs=options.zfs)
+    types = {SERVER_TYPE: server_type, POOL_TYPE: deepcopy(server_type) | {"profile": {"storage": [storage]}}}
     (directory / "provisioning.yaml").write_text(yaml.safe_dump(document))
-    (directory / "server-types.yaml").write_text(yaml.safe_dump({"server_types": {SERVER_TYPE: server_type}}))
+    (directory / "server-types.yaml").write_text(yaml.safe_dump({"server_types": types}))

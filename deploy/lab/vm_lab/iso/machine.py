@@ -1,4 +1,4 @@
-"""A blank virtual machine for a Proxmox ISO: UEFI with its own boot order, a screen, and two NVMe disks."""
+"""A blank virtual machine for a Proxmox ISO: UEFI with its own boot order, a screen, and NVMe disks."""
 
 import os
 import shutil
@@ -21,6 +21,7 @@ GIB = 1 << 30
 INSTALLER_MEMORY = 8 * GIB
 NODE_MEMORY = 3 * GIB
 SYSTEM_DISK_SIZE = 32 * GIB
+POOL_DISK_SIZE = 8 * GIB
 SHRINK_SECONDS = 600.0
 
 OVMF_CODE = Path("/usr/share/OVMF/OVMF_CODE_4M.fd")
@@ -33,6 +34,8 @@ SNAPSHOT = "before-step"
 class BlankMachine(QemuMachine):
     address: str
     has_kvm: bool
+    has_pool: bool = False
+    """Whether it has a third disk, which is blank and for a data pool."""
     _monitor: Monitor | None = None
 
     @property
@@ -45,8 +48,16 @@ class BlankMachine(QemuMachine):
         return f"{self.serial}-SYSTEM"
 
     @property
-    def system_disk(self) -> Path:
-        return self.directory / "system.qcow2"
+    def pool_serial(self) -> str:
+        return f"{self.serial}-POOL"
+
+    @property
+    def _blank_disks(self) -> dict[str, int]:
+        """The sizes of the disks that provd may write to, by name."""
+        return {"system": SYSTEM_DISK_SIZE} | ({"pool": POOL_DISK_SIZE} if self.has_pool else {})
+
+    def _image(self, disk: str) -> str:
+        return str(self.directory / f"{disk}.qcow2")
 
     @property
     def data_disk(self) -> Path:
@@ -78,11 +89,12 @@ class BlankMachine(QemuMachine):
     async def power_on(self) -> None:
         """Start the machine with the installer's memory. It gets blank disks if it has none."""
         assert self.process is None, f"{self.name} was started before"
-        if not self.system_disk.exists():
+        if not self.data_disk.exists():
             self.directory.mkdir(exist_ok=True)
             self.copy_firmware(OVMF_CODE, OVMF_VARIABLES)
             data_disk.write(self.data_disk)
-            await _qemu_img("create", "-f", "qcow2", str(self.system_disk), str(SYSTEM_DISK_SIZE))
+            for disk, size in self._blank_disks.items():
+                await _qemu_img("create", "-f", "qcow2", self._image(disk), str(size))
         for output_of_former_run in (self.console_file, self.log):
             output_of_former_run.unlink(missing_ok=True)
         ours, theirs = socket.socketpair()
@@ -117,15 +129,17 @@ class BlankMachine(QemuMachine):
         await self._execute("screendump", filename=str(file), format="png")
 
     async def take_snapshot(self) -> None:
-        """Save the system disk and the boot order of the running machine, in place of the last snapshot."""
-        with suppress(Failed):  # There is none yet.
-            await self._execute("blockdev-snapshot-delete-internal-sync", device="system", name=SNAPSHOT)
-        await self._execute("blockdev-snapshot-internal-sync", device="system", name=SNAPSHOT)
+        """Save the disks and the boot order of the running machine, in place of the last snapshot."""
+        for disk in self._blank_disks:
+            with suppress(Failed):  # There is none yet.
+                await self._execute("blockdev-snapshot-delete-internal-sync", device=disk, name=SNAPSHOT)
+            await self._execute("blockdev-snapshot-internal-sync", device=disk, name=SNAPSHOT)
         shutil.copy(self.directory / VARIABLES, self._saved_variables)
 
     async def roll_back(self) -> None:
         """Return the machine, which is off, to its snapshot."""
-        await _qemu_img("snapshot", "-a", SNAPSHOT, str(self.system_disk))
+        for disk in self._blank_disks:
+            await _qemu_img("snapshot", "-a", SNAPSHOT, self._image(disk))
         shutil.copy(self._saved_variables, self.directory / VARIABLES)
         data_disk.write(self.data_disk)
 
@@ -141,6 +155,10 @@ class BlankMachine(QemuMachine):
         # An emulated processor spins while it waits for another one that has no core.
         processors = 2 if self.has_kvm or len(os.sched_getaffinity(0)) >= 4 else 1
         disk = "if=none,cache=unsafe,discard=unmap"
+        blank = []
+        for name in self._blank_disks:
+            blank += ["-drive", f"{disk},id={name},format=qcow2,file={quoted(self._image(name))}"]
+            blank += ["-device", f"nvme,drive={name},serial={self.serial}-{name.upper()}"]
         return [
             *("qemu-system-x86_64", "-nodefaults", "-machine", "q35", *(KVM if self.has_kvm else EMULATION)),
             *("-smp", str(processors), "-m", f"{INSTALLER_MEMORY // GIB}G", "-smbios", f"type=1,{identity}"),
@@ -155,8 +173,7 @@ class BlankMachine(QemuMachine):
             # The data disk has the first slot, so that taking the first disk is wrong.
             *("-drive", f"{disk},id=data,format=raw,file={quoted(str(self.data_disk))}"),
             *("-device", f"nvme,drive=data,serial={self.serial}-DATA"),
-            *("-drive", f"{disk},id=system,format=qcow2,file={quoted(str(self.system_disk))}"),
-            *("-device", f"nvme,drive=system,serial={self.system_serial}"),
+            *blank,
         ]
 
 

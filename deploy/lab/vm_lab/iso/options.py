@@ -39,6 +39,8 @@ class Options:
     sha256: str | None = None
     mirror: str | None = None
     rebuild: bool = False
+    zfs: bool = False
+    """Whether the systems and the data pool are on ZFS, and not on LVM."""
     boot_mode: BootMode = BootMode.AUTO
     once: bool = False
     evidence: Path | None = None
@@ -55,6 +57,7 @@ def parse_options(arguments: Sequence[str], environ: Mapping[str, str], start: P
     parser.add_argument("--sha256", metavar="HEX")
     parser.add_argument("--mirror", metavar="URL")
     parser.add_argument("--rebuild", action="store_true")
+    parser.add_argument("--zfs", action="store_true")
     parser.add_argument("--boot-mode", choices=[mode.value for mode in BootMode], default=BootMode.AUTO)
     parser.add_argument("--evidence", metavar="DIRECTORY")
     parser.add_argument("--once", action="store_true")
@@ -77,6 +80,7 @@ def parse_options(arguments: Sequence[str], environ: Mapping[str, str], start: P
         sha256=given.sha256 and given.sha256.lower(),
         mirror=given.mirror,
         rebuild=given.rebuild,
+        zfs=given.zfs,
         boot_mode=BootMode(given.boot_mode),
         once=given.once,
         evidence=(start / given.evidence).resolve() if given.evidence else None,

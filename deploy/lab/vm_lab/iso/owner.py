@@ -14,6 +14,7 @@ from deploy.lab.vm_lab.lan import ROUTER
 from provd.domain.activity import Event
 
 SERVER_TYPE = "vm"
+POOL_TYPE = "vm-with-pool"
 POLL_SECONDS = 1.0
 QUESTIONS = (Event.DISKS_UNDECIDED, Event.HOST_OTHER_MACHINE, Event.HOST_SECOND_MACHINE)
 """After these events provd waits for a decision, which it should not need for the trial's machines."""
@@ -63,7 +64,8 @@ class Owner:
             raise Failed(f"provd has let {machine.name} join without a confirmation of its machine")
 
     async def _register(self, machine: BlankMachine, **more: object) -> int:
-        host = {"hostname": machine.name, "mac": machine.mac, "server_type": SERVER_TYPE}
+        server_type = POOL_TYPE if machine.has_pool else SERVER_TYPE
+        host = {"hostname": machine.name, "mac": machine.mac, "server_type": server_type}
         return int((await self.provd.call("POST", "/api/hosts", host | more))["id"])
 
     async def rehearse(self, machine: BlankMachine) -> None:

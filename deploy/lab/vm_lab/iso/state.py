@@ -34,10 +34,12 @@ class Image:
 class Progress:
     iso: str
     """What `--iso` has named."""
+    is_zfs: bool = False
     image: Image | None = None
     """None until the ISO is imported."""
     root_password: str = field(factory=lambda: secrets.token_hex(8))
     """The one in provd's configuration."""
+    container_marker: str = field(factory=lambda: secrets.token_hex(16))
     node_passwords: dict[str, str] = field(factory=dict)
     """Root's password on each node, after the last step that has passed."""
     passed: dict[str, BootMode] = field(factory=dict)
@@ -100,7 +102,13 @@ def open_state(options: Options) -> Iterator[TrialState]:
                 f"{directory} has a trial of another ISO: {image.name}, from {progress.iso}. "
                 "Name that ISO again, or set PROVD_STATE_DIR to a new directory"
             )
+        if progress.passed and progress.is_zfs != options.zfs:
+            raise Failed(
+                f"{directory} has a trial {'with' if progress.is_zfs else 'without'} --zfs. "
+                "Continue it like that, or set PROVD_STATE_DIR to a new directory"
+            )
         progress.iso = iso
+        progress.is_zfs = options.zfs
         state = TrialState(directory=directory, is_kept=options.state is not None, progress=progress)
         state.save()
         (directory / "state").mkdir(mode=0o700, exist_ok=True)

@@ -8,7 +8,7 @@ from functools import partial
 import trio
 from attrs import field, frozen
 
-from deploy.lab.vm_lab.iso import judge
+from deploy.lab.vm_lab.iso import judge, pool
 from deploy.lab.vm_lab.iso.errors import Failed
 from deploy.lab.vm_lab.iso.image import import_iso
 from deploy.lab.vm_lab.iso.lab import IsoLab, write_configuration
@@ -207,7 +207,11 @@ class Trial:
     async def _install(self, machine: BlankMachine) -> None:
         self.lab.inventory.clear()
         await (self._owner.install if self.installed else self._owner.create_cluster)(machine)
-        await self._judge([*self.installed, machine], self._checks_of_new_system(machine))
+        checks = self._checks_of_new_system(machine)
+        if machine.has_pool:
+            marker = self.state.progress.container_marker
+            checks = {"a new container": partial(pool.create_container, self._node(machine), marker)} | checks
+        await self._judge([*self.installed, machine], checks)
         await machine.shrink()
 
     async def _rehearse(self, machine: BlankMachine) -> None:
@@ -237,7 +241,7 @@ class Trial:
         former_boot = await judge.boot_of(self._node(machine))
         await machine.reset()
         await self._wait_for_boot(machine, former_boot)
-        await self._retry(partial(self._judge, self.installed), RETURN_SECONDS)
+        await self._retry(partial(self._judge, self.installed, self._checks_of_pool(machine)), RETURN_SECONDS)
 
     async def _mark(self, machine: BlankMachine) -> judge.MarkedSystem:
         """Prepare a node for the installer's boot."""
@@ -250,7 +254,12 @@ class Trial:
         return {
             "a new volume": partial(judge.check_volume, node),
             "inventory": partial(self._retry, in_inventory, INVENTORY_SECONDS),
-        }
+        } | self._checks_of_pool(machine)
+
+    def _checks_of_pool(self, machine: BlankMachine) -> dict[str, Check]:
+        marker = self.state.progress.container_marker
+        check = partial(pool.check_container, self._node(machine), machine.pool_serial, marker)
+        return {"the container's marker": check} if machine.has_pool else {}
 
     async def _judge(self, machines: Sequence[BlankMachine], more: Mapping[str, Check] | None = None) -> None:
         """Check the cluster, and then run `more` checks, which the result lists by their keys."""

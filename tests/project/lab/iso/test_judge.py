@@ -6,8 +6,9 @@ from subprocess import CompletedProcess
 from unittest.mock import AsyncMock, call
 
 import pytest
+from attrs import evolve
 
-from deploy.lab.vm_lab.iso import data_disk, judge
+from deploy.lab.vm_lab.iso import data_disk, judge, pool
 from deploy.lab.vm_lab.iso.errors import Failed
 from deploy.lab.vm_lab.iso.inventory import TYPE_ID, Inventory
 
@@ -95,6 +96,30 @@ async def test_a_healthy_cluster_passes(cluster):
     for fake, other in zip(cluster, reversed(ADDRESSES), strict=True):
         fake.node.api.log_in.assert_awaited_once_with(fake.node.password)
         assert call(other, "ticket") in fake.node.api.version_of.await_args_list
+
+
+async def test_only_the_node_with_a_pool_needs_its_storage(cluster):
+    cluster[1].node = evolve(cluster[1].node, has_pool=True)
+    for fake in cluster:
+        fake.replies["pvesm status"] += "guests lvmthin disabled 0 0 0 N/A\n"
+    assert await objection(cluster) == "The storage guests is disabled on pve2"
+
+
+@pytest.mark.parametrize(
+    ("change", "words"),
+    [
+        ({"lsblk": "\n"}, "has nothing, and no LVM2_member"),
+        ({"pct config": "rootfs: local-lvm:vm-100-disk-0\n"}, "not in the storage guests"),
+        ({"pct mount": ""}, "has lost its marker"),
+    ],
+)
+async def test_the_container_has_to_be_in_the_pool_with_its_marker(cluster, change, words):
+    fake = cluster[1]
+    fake.replies = {"lsblk": "LVM2_member\next4\n", "pct config": "rootfs: guests:vm", "pct mount": "abc\n"}
+    await pool.check_container(fake.node, "POOL", "abc")
+    fake.replies |= change
+    with pytest.raises(Failed, match=words):
+        await pool.check_container(fake.node, "POOL", "abc")
 
 
 async def test_a_stopped_corosync_is_named_before_the_lost_quorum_of_the_other_node(cluster):

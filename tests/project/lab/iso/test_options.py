@@ -106,9 +106,8 @@ def test_the_workflow_tries_both_releases_each_week_and_blocks_nothing(tmp_path)
 @pytest.mark.parametrize("has_kvm", [True, False])
 def test_only_emulation_gets_longer_deadlines(tmp_path, has_kvm):
     state = TrialState(directory=tmp_path, is_kept=False, progress=Progress(iso=""))
-    write_configuration(
-        state, Options(source=Release("9")), SimpleNamespace(loader_dir=tmp_path), has_kvm=has_kvm
-    )
+    lab = SimpleNamespace(loader_dir=tmp_path, machines=[SimpleNamespace(pool_serial="POOL")])
+    write_configuration(state, Options(source=Release("9")), lab, has_kvm=has_kvm)
     config = load_config(tmp_path / "provisioning.yaml", {})
     assert (config.deadlines == type(config.deadlines)()) == has_kvm
 

@@ -9,7 +9,7 @@ import pytest
 import trio
 from attrs import evolve
 
-from deploy.lab.vm_lab.iso import data_disk, evidence, judge, trial
+from deploy.lab.vm_lab.iso import data_disk, evidence, judge, pool, trial
 from deploy.lab.vm_lab.iso.__main__ import INTERRUPTED, Result, conclude
 from deploy.lab.vm_lab.iso.errors import Failed
 from deploy.lab.vm_lab.iso.machine import BlankMachine
@@ -19,12 +19,20 @@ from deploy.lab.vm_lab.iso.timeline import Timeline
 
 CHECKSUM = "ab" * 32
 FIRST = ["create_cluster pve1", "judge pve1", "check_volume pve1", "check_inventory pve1", "shrink pve1"]
-NEW_SYSTEM = ["check_volume pve2", "check_inventory pve2"]
-SECOND = ["snapshot pve1", "install pve2", "judge pve1 pve2", *NEW_SYSTEM, "shrink pve2"]
+NEW_SYSTEM = ["check_volume pve2", "check_inventory pve2", "check_container pve2"]
+SECOND = [
+    "snapshot pve1",
+    "install pve2",
+    "judge pve1 pve2",
+    "create_container pve2",
+    *NEW_SYSTEM,
+    "shrink pve2",
+]
 BEFORE_BOOT = ["snapshot pve1", "snapshot pve2", "grow pve2"]
 REHEARSAL = [*BEFORE_BOOT, "rehearse pve2", "judge pve1 pve2", "check_rehearsed pve2", "shrink pve2"]
 REBUILT = ["check_old_password pve2", "judge pve1 pve2", "check_rebuilt pve2", *NEW_SYSTEM]
-REBUILD = [*BEFORE_BOOT, "rebuild pve2", *REBUILT, "reset pve2", "judge pve1 pve2", "shrink pve2"]
+RESET = ["reset pve2", "judge pve1 pve2", "check_container pve2"]
+REBUILD = [*BEFORE_BOOT, "rebuild pve2", *REBUILT, *RESET, "shrink pve2"]
 
 
 class Bench:
@@ -44,6 +52,9 @@ class Bench:
         for name in ("rehearsed", "rebuilt", "volume", "inventory", "old_password"):
             act = self.action(f"check_{name}")
             monkeypatch.setattr(judge, f"check_{name}", lambda node, *_, act=act: act(node))
+        for name in ("create_container", "check_container"):
+            act = self.action(name)
+            monkeypatch.setattr(pool, name, lambda node, *_, act=act: act(node))
         self.collect = AsyncMock()
         monkeypatch.setattr(evidence, "collect", self.collect)
 
@@ -77,6 +88,8 @@ class Bench:
         directory.mkdir(exist_ok=True)
         machine = SimpleNamespace(name=name, address=name, directory=directory, failure=None, process=True)
         machine.system_serial = f"{name}-system"
+        machine.pool_serial = f"{name}-pool"
+        machine.has_pool = name == "pve2"
         machine.read = AsyncMock(side_effect=lambda _: f"boot {self.actions.count(f'reset {name}')}")
         machine.iso_damage = None
         machine.data_disk = self.options.state / f"{name}.img"
@@ -305,6 +318,12 @@ async def test_a_directory_keeps_its_iso_once_that_is_imported(bench):
     for other in ({"source": Release("8")}, {"sha256": "0" * 64}):
         with pytest.raises(Failed, match=r"has a trial of another ISO: proxmox-ve_9\.2-1, from release 9"):
             await bench.run(**other)
+
+
+async def test_a_directory_keeps_its_file_system(bench):
+    assert await bench.run(zfs=True)
+    with pytest.raises(Failed, match="has a trial with --zfs"):
+        await bench.run(rebuild=True)
 
 
 def test_leaves_a_directory_with_other_files_alone(tmp_path):
