@@ -64,6 +64,7 @@ def _remember_disks(context: Context, change: Change) -> None:
         hosts.set_options(change.db, host.id, evolve(host.options, disks=selection.new_names))
         message = f"{', '.join(selection.new_names)} was saved as the option `disks` of {host.hostname}"
         change.note(context.activity(Event.HOST_CONFIGURED, message))
+    hosts.learn_installed(change.db, host.id)
 
 
 BOOT = Step(name="boot", title=MILESTONES[State.PXE_READY].title, do=_boot, is_irreversible=True)

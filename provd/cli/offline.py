@@ -116,6 +116,7 @@ def check_config(file: Path | None) -> tuple[str, list[Check]]:
             raise ConfigError(f"provd's user cannot read {config.source}")
         check_credential_files(config, os.environ)
         types = read_configured_files(config, os.environ)
+        review.require_working_types(config, types)
     origin = f"{types.path}: " if types.from_file == types.current and types.current else ""
     names = f"{origin}{len(types.current)} server types: {', '.join(sorted(types.current))}"
     # The sealing key can be a credential of the service, so the stored hash is not opened.

@@ -122,6 +122,11 @@ class ServerType:
     power: tuple[PowerDriver, ...] = ()
     """How provd switches these machines on and off. It tries the drivers in this order."""
 
+    @property
+    def has_raid(self) -> bool:
+        """Whether it describes a system on several disks."""
+        return bool(self.disks) or self.raid not in (None, "raid0")
+
     def validation_errors(self) -> Iterator[Problem]:
         """Yield the key and reason for each conflict in disks, file system, installer arguments or profile.
 
@@ -187,7 +192,9 @@ def parse_server_types(values: Mapping[str, object]) -> Mapping[str, ServerType]
 
 def load_server_types(path: Path) -> Mapping[str, ServerType]:
     """Read server-types.yaml. Raises `ConfigError` with a line for every problem."""
-    types = Document(path).parse(ServerTypesFile).server_types
+    document = Document(path)
+    has_types = any(value is not None or key != "server_types" for key, value in document.values.items())
+    types = document.parse(ServerTypesFile).server_types if has_types or document.problems else {}
     return MappingProxyType({key: evolve(settings, key=key) for key, settings in types.items()})
 
 
@@ -221,6 +228,11 @@ class ServerTypes:
         self._stored: Mapping[str, ServerType] = {}
         self._load()
 
+    @property
+    def scripts(self) -> Path:
+        """The directory with the owner's own scripts."""
+        return self.path.with_name("scripts")
+
     def use_stored(self, stored: Mapping[str, ServerType]) -> None:
         """Set the server types from the database, and merge them into `current`.
 
@@ -239,6 +251,9 @@ class ServerTypes:
         # A file that disappears is a problem, and its types stay.
         if self.from_file or not self._optional or not is_missing(self.path):
             written = load_server_types(self.path)
+            # An editor can leave the file empty for a moment.
+            if self.from_file and not written and not Document(self.path).values:
+                raise ConfigError(f"{self.path}: is empty. To remove all types, write `server_types: {{}}`")
             self.from_file = {key: without_examples(server_type) for key, server_type in written.items()}
             self.ignored = [
                 f"{key}.{name}"

@@ -20,6 +20,7 @@ T = TypeVar("T")
 PARSER = input_parser.new_parser(strict=True, not_given=input_parser.EMPTY)
 
 LARGEST_FILE = 256 * 1024
+_NULL = "tag:yaml.org,2002:null"
 EXTENSION = "x-"
 """Keys at the top level that begin with it are only a place for anchors, as in Docker Compose."""
 ADVICE = {
@@ -46,7 +47,10 @@ class Problem:
 
 
 class Document:
-    """The values of a YAML file, and the line of every key. Invalid files raise `ConfigError`."""
+    """The values of a YAML file, and the line of every key. Invalid files raise `ConfigError`.
+
+    A file that has only comments or nothing has no values.
+    """
 
     def __init__(self, source: Path, file: IO[bytes] | None = None, limit: int = LARGEST_FILE) -> None:
         """Read and parse the file `source`, or `file` if it is open already.
@@ -60,6 +64,8 @@ class Document:
         self.inherited: set[KeyPath] = set()
         text = self.decode(self.read(file))
         node = self.compose(text)
+        if node is None or node.tag == _NULL:  # Only comments, or `---`.
+            node = yaml.MappingNode("tag:yaml.org,2002:map", [])
         if not isinstance(node, yaml.MappingNode):
             raise self.broken(1, "must have a mapping of keys at its top level")
         values = self.mapping(node, ())
@@ -152,7 +158,7 @@ class Document:
             self.lines.update({(*path, number): item.start_mark.line + 1 for number, item in items})
             return [self.value(item, (*path, number)) for number, item in items]
         assert isinstance(node, yaml.ScalarNode)
-        if node.tag == "tag:yaml.org,2002:null":
+        if node.tag == _NULL:
             return None
         if node.style is None:
             return Unquoted(node.value)

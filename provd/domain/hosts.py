@@ -159,6 +159,9 @@ class AddressPool:
         if self.last not in self.first.network or int(self.last) < int(self.first.ip):
             yield ("last",), f"must be an address after {self.first.ip} in {self.first.network}"
 
+    def __contains__(self, ip: IPAddress) -> bool:
+        return ip in self.first.network and int(self.first.ip) <= int(ip) <= int(self.last)
+
     def addresses(self) -> Iterator[IPAddress]:
         return (self.first.ip + number for number in range(int(self.last) - int(self.first.ip) + 1))
 
@@ -202,7 +205,9 @@ class HostOptions:
     """Options of one host. None: the value of its server type, then the default."""
 
     address: StaticAddress | None = None
-    """The static address of the host."""
+    """The static address of the host. Default: the one that it has."""
+    dhcp: bool = False
+    """Give that address up: the next installation keeps the address that DHCP offers."""
     filesystem: str | None = None
     """Overrides `filesystem` of its server type."""
     raid: str | None = None
@@ -245,7 +250,9 @@ class HostOptions:
     """Settings that differ from the profile of its server type."""
 
     def validation_errors(self) -> Iterator[Problem]:
-        """Yield the settings of its power drivers that only server-types.yaml may have."""
+        """Yield a problem for DHCP beside an address, and for driver settings that only a type may have."""
+        if self.dhcp and self.address is not None:
+            yield ("dhcp",), "is not possible together with `address`: remove one of them"
         for number, driver in enumerate(self.power or ()):
             for path, reason in host_driver_errors(driver):
                 yield ("power", number, *path), reason
@@ -262,6 +269,7 @@ class MachineNeeds:
 
 
 NO_NEEDS = MachineNeeds()
+NO_OPTIONS = HostOptions()
 
 
 @frozen(kw_only=True, cache_hash=True)
@@ -273,6 +281,11 @@ class Host:
     mac: Mac
     server_type: str
     options: HostOptions
+    """Those that apply: what the owner has declared, and what provd has learned."""
+    declared: HostOptions = NO_OPTIONS
+    """What the owner has last said."""
+    learned: HostOptions = NO_OPTIONS
+    """The address and system disks that apply unless the owner names others."""
     state: State
     state_since: datetime
     registered_at: datetime

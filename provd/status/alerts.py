@@ -31,6 +31,7 @@ from provd.recovery.repair.label import repair_label
 from provd.recovery.rescue.alerts import of_missing_replicas
 from provd.status import own_checks
 from provd.status.hosts import attention_of, displayed_host
+from provd.status.server_types import of_server_types
 from provd.status.waits import delay_of
 from provd.store import activity, hosts, operations, unfinished_steps
 from provd.store.cluster import paused_replication, way_back
@@ -93,6 +94,7 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: of_operations(read(operations.active), reports, now()),
         lambda _: of_maintenance(reports.values(), now()),
         lambda _: _of_own_data(parts),
+        lambda _: of_server_types(parts.config, parts.server_types),
         lambda _: _of_dhcp_port(parts),
         lambda _: of_clock(own_checks.clock(parts), is_compared=is_compared),
         lambda _: backup_alerts(parts.admin.self_backup),

@@ -7,6 +7,8 @@ from datetime import datetime
 from functools import lru_cache
 from ipaddress import ip_address
 
+from attrs import evolve
+
 from provd.domain.baremetal.identity import best_label
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import (
@@ -21,6 +23,7 @@ from provd.domain.hosts import (
     Sighting,
 )
 from provd.domain.lifecycle import BOOTS, Boots, State
+from provd.domain.provisioning.declared_options import learned_from, machine_part
 from provd.domain.provisioning.layout import Layout
 from provd.store.database import ROWS_KNOWN, Db, timestamp
 from provd.store.host_options import options_from_json, options_to_json
@@ -38,7 +41,7 @@ Ignored ones have a separate, equal limit.
 
 _HOST = """
     SELECT h.id, hostname, mac, server_type, options, state, state_since, registered_at, ip, hardware_id,
-           memory_mib, armed_until, protected, layout, needs, address_used_at,
+           memory_mib, armed_until, protected, layout, needs, address_used_at, declared, learned,
            EXISTS (SELECT 1 FROM registrations AS r WHERE r.host_id = h.id) AS inventory_pending,
            (SELECT expires_at FROM retries AS r WHERE r.host_id = h.id) AS retry_until
       FROM hosts AS h
@@ -48,7 +51,7 @@ _LISTED = f"{_HOST} WHERE server_type != '{TEST_MACHINE}'"
 
 
 def register(db: Db, hostname: str, mac: Mac, server_type: str, options: HostOptions, at: datetime) -> Host:
-    """Add a host, and remove its MAC from the unknown machines.
+    """Add a host with the options that its owner has declared, and remove its MAC from the unknown machines.
 
     Raises `Conflict` with the host that already uses the MAC or name.
     """
@@ -59,12 +62,14 @@ def register(db: Db, hostname: str, mac: Mac, server_type: str, options: HostOpt
         what = f"MAC {mac}" if taken["mac"] == str(mac) else f"host name {hostname}"
         raise Conflict(f"the {what} already belongs to host {taken['hostname']} ({taken['mac']})")
     cursor = db.execute(
-        """INSERT INTO hosts (hostname, mac, server_type, options, state, state_since, registered_at)
-           VALUES (?, ?, ?, ?, ?, ?, ?)""",
+        """INSERT INTO hosts
+                  (hostname, mac, server_type, options, declared, state, state_since, registered_at)
+           VALUES (?, ?, ?, ?, ?, ?, ?, ?)""",
         (
             hostname,
             str(mac),
             server_type,
+            options_to_json(options),
             options_to_json(options),
             State.REGISTERED,
             timestamp(at),
@@ -140,13 +145,33 @@ def disarm(db: Db, host_id: HostId) -> None:
 
 
 def set_options(db: Db, host_id: HostId, options: HostOptions) -> None:
-    """Replace the host's options. If `address` changes, the new one counts as not used yet."""
+    """Replace the options that apply. What the owner has declared stays, so the changes count as learned.
+
+    If `address` changes, the new one counts as not used yet.
+    """
+    if options.address is not None:
+        options = evolve(options, dhcp=False)
     db.execute(
         """UPDATE hosts SET options = :new, address_used_at = iif(
                 json_extract(options, '$.address') IS json_extract(:new, '$.address'), address_used_at, NULL)
             WHERE id = :id""",
         {"new": options_to_json(options), "id": host_id},
     )
+
+
+def save_declared(db: Db, host: Host) -> None:
+    """Store the options of `host` after its owner has changed them."""
+    set_options(db, host.id, host.options)
+    db.execute(
+        "UPDATE hosts SET declared = ?, learned = ? WHERE id = ?",
+        (options_to_json(host.declared), options_to_json(host.learned), host.id),
+    )
+
+
+def learn_installed(db: Db, host_id: HostId) -> None:
+    """Record that the host is installed with its address and disks, which then outlast their declaration."""
+    learned = machine_part(get(db, host_id).options)
+    db.execute("UPDATE hosts SET learned = ? WHERE id = ?", (options_to_json(learned), host_id))
 
 
 def use_address(db: Db, host_id: HostId, at: datetime) -> None:
@@ -177,8 +202,21 @@ def set_machine(db: Db, host_id: HostId, mac: Mac) -> None:
 
     No other host may have that MAC.
     """
+    db.execute(
+        "UPDATE hosts SET memory_mib = NULL, replaced_mac = nullif(coalesce(replaced_mac, mac), ?) WHERE id = ?",
+        (str(mac), host_id),
+    )
     set_mac(db, host_id, mac)
-    db.execute("UPDATE hosts SET memory_mib = NULL WHERE id = ?", (host_id,))
+
+
+def declared_as(db: Db, mac: Mac, hostname: str | None) -> Host | None:
+    """Return the host of this name whose machine `mac` was replaced, or else the host with that MAC."""
+    row = db.execute(f"{_LISTED} AND hostname = ? AND replaced_mac = ?", (hostname, str(mac))).fetchone()
+    return _host_from_row(row) if row is not None else next(iter(find_by_mac(db, [mac])), None)
+
+
+def forget_replaced_mac(db: Db, host_id: HostId) -> None:
+    db.execute("UPDATE hosts SET replaced_mac = NULL WHERE id = ?", (host_id,))
 
 
 def set_server_type(db: Db, host_id: HostId, server_type: str) -> None:
@@ -337,10 +375,13 @@ def sightings(db: Db, replaced: HostId | None = None) -> list[Sighting]:
 
 @lru_cache(maxsize=ROWS_KNOWN)
 def _host_from_row(row: sqlite3.Row) -> Host:
+    options, declared, learned = (options_from_json(row[name]) for name in ("options", "declared", "learned"))
     return from_row(
         row,
         Host,
-        options=options_from_json(row["options"]),
+        options=options,
+        declared=declared,
+        learned=learned_from(options, declared, learned),
         ip=ip_address(row["ip"]) if row["ip"] else None,
         layout=from_json(row["layout"], Layout) if row["layout"] else None,
         needs=from_json(row["needs"], MachineNeeds) if row["needs"] else NO_NEEDS,

@@ -23,6 +23,7 @@ function request() {
     inspection: Number(form.querySelector("[data-inspection]").dataset.inspection),
     hostname: value("hostname"),
     address: cidr ? { cidr, gateway, dns } : undefined,
+    dhcp: !cidr,
     filesystem: system().filesystem,
     raid: system().raid || undefined,
     disks: disks(":checked").map((disk) => disk.value),
@@ -60,7 +61,24 @@ function showGesture() {
 // The choices for a new cluster change no warning.
 const subject = (wanted) => JSON.stringify({ ...wanted, new_cluster: undefined, subscription: undefined });
 
-function showWarnings({ checks = [], untested = [], network }) {
+// The plan is only current with a selected disk, and the note says why none is selected.
+function showPlanOrNote() {
+  const isSelected = disks(":checked").length > 0;
+  byId("add-plan").parentElement.hidden = !isSelected || !byId("add-plan").children.length;
+  byId("add-disks-note")?.toggleAttribute("hidden", isSelected);
+}
+
+function showPlan(rows) {
+  byId("add-plan").replaceChildren(...rows.flatMap(({ label, value, source }) => {
+    const text = element("dd", { textContent: `${value} ` });
+    text.append(element("span", { className: "hint", textContent: `· ${source}` }));
+    return [element("dt", { textContent: label }), text];
+  }));
+  showPlanOrNote();
+}
+
+function showWarnings({ checks = [], untested = [], network, plan = [] }) {
+  showPlan(plan);
   if (network) {
     byId("add-network-like").value = network.like;
     setText(byId("add-network-like").labels[0], `Use this network. ${network.message}`);
@@ -102,6 +120,7 @@ function update({ target } = {}) {
   if (target?.name?.startsWith("address.")) byId("add-anyway").checked = false;
   showDisks();
   showGesture();
+  showPlanOrNote();
   clearTimeout(timer);
   timer = setTimeout(checkChanges, target?.type === "text" ? TYPING_MS : 0);
 }

@@ -21,11 +21,11 @@ export function wireEdit(id) {
       if (fields["address.cidr"].trim()) request.address = Object.fromEntries(parts.map((name) => [name, fields[`address.${name}`].trim()]));
       else request.dhcp = true;
     }
-    const { hostname } = await post(`/api/hosts/${id}/edit`, request);
+    const { hostname, notes } = await post(`/api/hosts/${id}/edit`, request);
     // Dialogs that the page keeps have the old name.
     if (hostname !== opened.hostname) return location.reload();
     byId("edit-dialog").close();
     await refresh();
-    say("Saved. Applies from the next installation.");
+    say(["Saved. Applies from the next installation.", ...notes].join(" "));
   });
 }

@@ -52,7 +52,7 @@ async def seconds(declared, count, server_type, named):
 
 async def main(directory):
     async with open_parts(example_config(directory, server_types=TYPES), {}) as parts:
-        declared = DeclaredHosts(parts.provisioning.registry, parts.app_state)
+        declared = DeclaredHosts(parts.provisioning.registry, parts.server_types, parts.app_state)
         for name, file in FILES.items():
             few = await seconds(declared, FEW, *file)
             many = await seconds(declared, MANY, *file)

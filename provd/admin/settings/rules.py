@@ -127,16 +127,6 @@ def raid_errors(install: InstallSection) -> Iterator[Problem]:
         yield ("install", "raid"), f"must be one of {', '.join(levels)} for {install.filesystem}"
 
 
-def disk_count_errors(key: str, server_type: ServerType) -> Iterator[Problem]:
-    """Yield a problem if the server type lists too few disks for its RAID level.
-
-    Listing none is fine: its hosts can then name theirs, or keep those that they have.
-    """
-    fewest = RAIDS[server_type.filesystem or "zfs"].get(server_type.raid or "", 0)
-    if 0 < len(server_type.disks) < fewest:
-        yield (SERVER_TYPES, key, "disks"), f"must have at least {fewest} disks for {server_type.raid}"
-
-
 def lan_errors(config: Config) -> Iterator[Problem]:
     """Yield a problem unless this machine has the PXE interface, with an address in the PXE subnet."""
     name, subnet = config.pxe.lan

@@ -2,7 +2,7 @@
 
 import json
 import logging
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 
 import trio
 from attrs import evolve
@@ -11,7 +11,8 @@ from provd.admin.settings import keys, rules, sealing
 from provd.admin.settings.keys import Values, path_of
 from provd.admin.settings.layers import layers_of, stored_types
 from provd.admin.settings.own_address import has_moved, own_addresses, proposed_address, url_at
-from provd.baremetal.installer.plan import plan_or_reason
+from provd.baremetal.installer.plan import error_before_selection, plan_or_reason
+from provd.baremetal.installer.type_problems import type_problems
 from provd.config.dotted_keys import nested
 from provd.config.examples import has_example
 from provd.config.provisioning import Config
@@ -20,14 +21,17 @@ from provd.config.yaml_types import typed
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict, Invalid, Problem
 from provd.domain.failures import NoPlan
+from provd.domain.lifecycle import State
 from provd.domain.operations import TRAITS
 from provd.domain.provisioning.install_plan import InstallPlan
+from provd.domain.provisioning.products import Product
 from provd.domain.text.input_parser import EMPTY, InputErrors, show_path
 from provd.domain.text.secrets import Secret
 from provd.monitoring.notifications.notifier import Notifier, read_target
 from provd.store import hosts, operations
 from provd.store.admin import accounts, settings
 from provd.store.change_signal import ChangeSignal
+from provd.store.cluster import node_machines
 from provd.store.database import Db
 from provd.store.host_changes import AppState, Change
 from provd.system.keys import Seal
@@ -85,7 +89,7 @@ class Settings:
         """Store a server type if there is none, so that hosts can be registered without a file."""
         if DEFAULT_TYPE_KEY in self.invalid:  # It stays stored until an administrator decides.
             return
-        if not self._server_types.current and not self._server_types.path.exists():
+        if not self._server_types.current:
             await self.change({DEFAULT_TYPE_KEY: DEFAULT_TYPE}, by="provd")
 
     def file_of(self, key: str) -> str:
@@ -268,9 +272,6 @@ class Settings:
         config = self.layers.config(stored)
         types = stored_types(stored)
         problems = list(rules.server_type_errors(types))
-        for name, server_type in types.items():
-            if f"{keys.SERVER_TYPES}.{name}" in changed:
-                problems += rules.disk_count_errors(name, server_type)
         for name in keys.named(stored, keys.NOTIFY):
             if not self.file_of(f"{keys.NOTIFY}.{name}"):
                 problems += rules.target_errors(name, config.notify[name])
@@ -278,19 +279,37 @@ class Settings:
             problems += rules.lan_errors(config)
         if {"install.filesystem", "install.raid"} & set(changed) and not self.file_of("install.raid"):
             problems += rules.raid_errors(config.install)
-        if problems:
+        if problems := problems or list(self._type_errors(config, types)):
             raise InputErrors(*problems)
         return config, types
 
+    def _type_errors(self, config: Config, stored: Mapping[str, ServerType]) -> Iterator[Problem]:
+        """Yield why a changed server type cannot work, and what these settings break in another one.
+
+        The last type cannot be removed.
+        """
+        before = self._server_types.current
+        types = {**stored, **self._server_types.from_file}
+        if before and not types:
+            yield (keys.SERVER_TYPES, next(iter(before))), "is the last server type. Add another one first"
+        scripts = self._server_types.scripts
+        for name, server_type in types.items():
+            is_changed = server_type != before.get(name)
+            known = [] if is_changed else list(type_problems(self._config, server_type, scripts))
+            for path, reason in type_problems(config, server_type, scripts):
+                if (path, reason) not in known:
+                    yield (keys.SERVER_TYPES, name, *path), reason
+
     def _check_hosts(self, db: Db, config: Config, types: Mapping[str, ServerType]) -> None:
         """Raise `Conflict` if the new settings remove a server type that is in use, make a host impossible to
-        install, or change the plan of a running rebuild.
+        install, give a node another product, or change the plan of a running rebuild.
         """
         running = {
             operation.host_id: operation
             for operation in operations.active(db)
             if TRAITS[operation.kind].states
         }
+        nodes = {node.name.lower() for node in node_machines.current(db)}
         for host in hosts.everyone(db):
             old = self._server_types.of(host)
             new = types.get(host.server_type)
@@ -298,9 +317,17 @@ class Settings:
                 raise Conflict(
                     f"the server type {host.server_type} is in use. Give {host.hostname} another one first"
                 )
+            follows_type = host.hostname in nodes and not host.options.product
+            if follows_type and old and new and new.product not in (old.product, Product.PVE):
+                raise Conflict(
+                    f"{host.hostname} is in the cluster, and has the server type {host.server_type}. "
+                    f"Add another type for {new.product.label}"
+                )
             before = plan_or_reason(self._config, old, host)
             after = plan_or_reason(config, new, host)
-            if isinstance(after, NoPlan) and not isinstance(before, NoPlan):
+            is_new = host.state is State.REGISTERED
+            selects_disks = is_new and new is not None and error_before_selection(config, new, host) is None
+            if isinstance(after, NoPlan) and not isinstance(before, NoPlan) and not selects_disks:
                 raise Conflict(f"with these settings, {host.hostname} could not be installed: {after}")
             if (
                 isinstance(before, InstallPlan)

@@ -1,29 +1,73 @@
-"""Builds the installation plan from the host's options, its server type, the way it was installed, and the
-defaults, in this order."""
+"""Builds the installation plan from the host's options, its server type, the way it was installed, what an
+inspection has found, and the defaults, in this order."""
 
-from attrs import asdict, evolve
+from collections.abc import Sequence
+from datetime import UTC, datetime
+
+from attrs import asdict, evolve, frozen
 
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType
+from provd.domain.baremetal.inspection import Inspection
+from provd.domain.disks.names import SYSTEM_DISK
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoPlan
-from provd.domain.hosts import Host, Membership
+from provd.domain.hosts import Host, HostId, HostOptions, Mac, Membership
+from provd.domain.lifecycle import State
 from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.install_plan import RAIDS, InstallPlan, check_plan
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.products import Product
+from provd.domain.provisioning.root_system import Proposal, RootSystem, propose
 from provd.domain.text.secrets import Secret
+
+HOST_OPTION = "host option"
+LEARNED = "learned by provd"
+CHOSEN = "your choice"
+OLD_SYSTEM = "as installed"
+INSPECTION = "inspection"
+OTHER_NODES = "like the other nodes"
+DEFAULT = "default"
 
 NO_PASSWORD = Secret("$6$provdtest$" + "." * 86)
 """A hash of which nobody knows the password. A test machine gets no secret of the real hosts."""
 
 
-def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPlan:
-    """Build a host's installation plan from its options, server type, previous layout and the defaults.
+@frozen
+class Draft:
+    """A plan that is not validated yet."""
 
-    The first of these that has a value wins. Raises `Invalid` if the combination is invalid, e.g. a mirror
-    with one disk.
+    plan: InstallPlan
+    proposal: Proposal | None = None
+    """The plan's file system and disks on an inspected machine."""
+    note: str = ""
+    """Why the configured disks are not proposed."""
+
+
+def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPlan:
+    """Return a host's installation plan. Raises `Invalid` if its values do not fit together."""
+    plan = draft_plan(config, server_type, host).plan
+    try:
+        _check_membership(plan, host)
+        check_plan(plan)
+    except Invalid as exc:
+        raise _explained(exc, plan) from exc
+    return plan
+
+
+def draft_plan(
+    config: Config,
+    server_type: ServerType,
+    host: Host,
+    inspection: Inspection | None = None,
+    other_nodes: Sequence[Layout] = (),
+) -> Draft:
+    """Decide each value of a host's installation, and record its source.
+
+    The first of the host's options, its server type, its previous layout and the defaults that has a value
+    wins. With an `inspection`, the disks are the keys of blank ones, which can be too few, the address can be
+    the machine's lease, and the file system follows `other_nodes`.
     """
     old = _reusable_layout(host.layout or Layout(), server_type, host)
     layers = (host.options, server_type, old, config.install)
@@ -33,8 +77,6 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
     # The sizes of volumes depend on each other, so old and configured ones are not mixed.
     options = server_type.lvm if given and key == "lvm" else evolve(getattr(old, key), **given)
     product = host.options.product or server_type.product
-    if host.options.cluster is Membership.JOIN and product is not Product.PVE:
-        raise Invalid(f"must be none: {product.label} cannot join a cluster", "cluster")
     password_hash = NO_PASSWORD if host.is_test else (config.credentials.root_password_hash or Secret(""))
     plan = InstallPlan(
         product=product,
@@ -58,11 +100,118 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
         root_password_hash=password_hash,
         reboot_on_error=not host.is_test,
         root_ssh_keys=config.credentials.root_ssh_keys,
+        sources=_sources(server_type, host, old),
     )
     if plan.filesystem in ("ext4", "xfs") and host.options.raid is None:
         plan = evolve(plan, raid=None)  # the inherited value is for another file system
-    check_plan(plan)
-    return plan
+    return Draft(plan) if inspection is None else _on_machine(plan, host, inspection, other_nodes)
+
+
+def _sources(server_type: ServerType, host: Host, old: Layout) -> dict[str, str]:
+    """Return where each value of the plan comes from. `old` is the reusable part of the previous layout."""
+    of_type = f"server type {server_type.key}"
+
+    def source(name: str) -> str:
+        if value := getattr(host.options, name):
+            if value == getattr(host.declared, name):
+                return HOST_OPTION
+            return LEARNED if value == getattr(host.learned, name) else CHOSEN
+        if getattr(server_type, name, None):
+            return of_type
+        if getattr(old, name, None):
+            return OLD_SYSTEM
+        return of_type if name == "disks" else DEFAULT
+
+    sources = {
+        name: source(name) for name in ("address", "filesystem", "disks", "domain", "timezone", "keyboard")
+    }
+    address = host.options.address
+    if host.options.dhcp:
+        sources["address"] = HOST_OPTION if host.declared.dhcp else CHOSEN
+    elif address and sources["address"] == LEARNED and address.cidr.ip in (server_type.addresses or ()):
+        sources["address"] = of_type
+    return sources
+
+
+def _on_machine(
+    plan: InstallPlan, host: Host, inspection: Inspection, other_nodes: Sequence[Layout]
+) -> Draft:
+    """Return the plan with the inspected machine's disks and lease, and the other nodes' file system."""
+    proposal = propose(RootSystem.of(plan), plan.disks, other_nodes, inspection)
+    sources = dict(plan.sources)
+    note = proposal.obstacle and (
+        f"No disk is selected. The plan has {', '.join(plan.disks)} ({sources['disks']}), "
+        f"but {proposal.obstacle}."
+    )
+    if SYSTEM_DISK in plan.disks:
+        sources["disks"] = INSPECTION
+    elif len(proposal.disks) > len(plan.disks):
+        sources["disks"] += f" and {INSPECTION}"
+    if proposal.reason:
+        sources["filesystem"] = OTHER_NODES
+    if plan.address is None and inspection.lease is not None and not host.options.dhcp:
+        plan = evolve(plan, address=inspection.lease)
+        sources["address"] = INSPECTION
+    system = proposal.system
+    disks = tuple(map(inspection.key, proposal.disks))
+    plan = evolve(plan, filesystem=system.filesystem, raid=system.raid, disks=disks, sources=sources)
+    return Draft(plan, proposal, note)
+
+
+def _check_membership(plan: InstallPlan, host: Host) -> None:
+    """Raise `Invalid` if the host is to join the cluster with a product that cannot."""
+    if host.options.cluster is Membership.JOIN and plan.product is not Product.PVE:
+        raise Invalid(f"must be none: {plan.product.label} cannot join a cluster", "cluster")
+
+
+def _explained(error: Invalid, plan: InstallPlan) -> Invalid:
+    """Return an error about the file system or the disks with the sources of both, and any other as it is."""
+    if error.field not in ("filesystem", "raid", "disks"):
+        return error
+    text = f"{error} (file system: {plan.sources['filesystem']}; disks: {plan.sources['disks']})"
+    if error.field == "disks":
+        text += f". Name other disks with `provd host edit {plan.hostname} --disk`"
+    return Invalid(text, error.field)
+
+
+def check_options(config: Config, server_type: ServerType, host: Host) -> None:
+    """Raise `Invalid` if the host's options rule an installation out.
+
+    The disks for a type's RAID can be selected later, and a mistake of the type only blocks the installation.
+    """
+    error = error_before_selection(config, server_type, host)
+    if error is not None and str(error) != str(blank_machine_error(config, server_type)):
+        raise _explained(error, draft_plan(config, server_type, host).plan)
+
+
+def blank_machine_error(config: Config, server_type: ServerType) -> Invalid | None:
+    """Return why a new host without options cannot be installed with this server type, if it cannot."""
+    pool = server_type.addresses
+    never = datetime.min.replace(tzinfo=UTC)
+    host = Host(
+        id=HostId(0),
+        hostname=f"{server_type.hostname_prefix}1",
+        mac=Mac(""),
+        server_type=server_type.key,
+        options=HostOptions(address=pool.static(pool.first.ip) if pool is not None else None),
+        state=State.REGISTERED,
+        state_since=never,
+        registered_at=never,
+    )
+    return error_before_selection(config, server_type, host)
+
+
+def error_before_selection(config: Config, server_type: ServerType, host: Host) -> Invalid | None:
+    """Return what is wrong with the host's plan. If nothing lists its disks, it gets as many as it needs."""
+    plan = draft_plan(config, server_type, host).plan
+    if not (host.options.disks or host.options.raid or server_type.disks):
+        plan = evolve(plan, disks=(SYSTEM_DISK,) * RootSystem.of(plan).count)
+    try:
+        _check_membership(plan, host)
+        check_plan(plan)
+    except Invalid as exc:
+        return exc
+    return None
 
 
 def domain_of(config: Config, server_type: ServerType | None, host: Host) -> str:

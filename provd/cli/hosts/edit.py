@@ -24,6 +24,7 @@ boot_mode_option = click.option(
 @click.option("--type", "server_type", metavar="TYPE", help="Its server type.")
 @click.option("--serial", metavar="NUMBER", help="Serial number on the machine's label, which identifies it.")
 @click.option("--address", "cidr", metavar="ADDRESS", help="Like 192.168.1.21/24, or dhcp.")
+@click.option("--dhcp", is_flag=True, help="The same as --address dhcp.")
 @click.option("--gateway", metavar="ADDRESS", help="Needed for its first static address.")
 @click.option("--dns", metavar="ADDRESS", help="Needed for its first static address.")
 @click.option(
@@ -44,6 +45,7 @@ def edit(
     server_type: str | None,
     serial: str | None,
     cidr: str | None,
+    dhcp: bool,
     gateway: str | None,
     dns: str | None,
     disks: tuple[str, ...],
@@ -58,19 +60,22 @@ def edit(
     if disks:
         body["disks"] = [] if disks == ("default",) else list(disks)
     if cidr is not None and cidr.lower() == "dhcp":
+        dhcp, cidr = True, None
+    if dhcp:
         body["dhcp"] = True
-        cidr = None
     address = _given(cidr=cidr, gateway=gateway, dns=dns)
     if not body and not address:
         raise WrongUse("Name what to change, for example with --name or --address")
     found = client.host(host)
     if address:
         body["address"] = cast("Json", found["options"].get("address") or {}) | address
-    edited = client.post(f"/api/hosts/{found['id']}/edit", body, returns=views.HostView)
+    edited = client.post(f"/api/hosts/{found['id']}/edit", body, returns=views.EditedHostView)
     if output == "json":
         print_json(edited)
     else:
         click.echo(f"Saved {edited['hostname']}. It applies from the next installation", err=True)
+        for note in edited["notes"]:
+            click.echo(note, err=True)
 
 
 def _given(**values: str | None) -> Json:

@@ -42,6 +42,8 @@ def apply(client: Client, file: IO[bytes], dry_run: bool, yes: bool, output: str
     from provd.provisioning.hosts.declared import HostsFile
 
     document = Document(Path(file.name), file, LARGEST_FILE)
+    if not document.values:
+        raise ConfigError(f"{file.name}: is empty. It needs a list `hosts`, as `provd export` writes it")
     if ("hosts", MAX_ITEMS) in document.lines:
         raise ConfigError(f"{file.name}: has more than {MAX_ITEMS} hosts. Split it into several files")
     hosts = document.as_json(HostsFile)
@@ -59,19 +61,22 @@ def apply(client: Client, file: IO[bytes], dry_run: bool, yes: bool, output: str
     if problems := [change for change in plan["changes"] if change["problem"]]:
         checks = [check_view(blocked(change["hostname"], change["problem"])) for change in problems]
         raise Blocked("Nothing has changed, because not all changes are possible", checks)
-    if not plan["changes"]:
-        return
     if dry_run:
-        raise click.exceptions.Exit(EXIT_CHANGES)
-    confirm("Make these changes?", yes)
+        raise click.exceptions.Exit(EXIT_CHANGES if plan["changes"] else 0)
+    if plan["changes"]:
+        confirm("Make these changes?", yes)
+    # Also without changes, provd has to know what the file declares.
     client.post("/api/hosts/apply", hosts, plan=plan["plan"])
-    click.echo("Done. To install a host with its new settings: provd host rebuild NAME", err=True)
+    if plan["changes"]:
+        click.echo("Done. To install a host with its new settings: provd host rebuild NAME", err=True)
 
 
 def print_plan(plan: views.PlanView, file: str) -> None:
     """Print the changes that `provd apply` would make, and the hosts that are not in the file."""
     rows = [row for change in plan["changes"] for row in rows_of(change)]
     print_table(("host", "setting", "now", "new"), rows, none=f"All hosts are as defined in {file}")
+    for note in plan["notes"]:
+        click.echo(note, err=True)
     if plan["unlisted"]:
         click.echo(f"Not in the file, and not changed: {', '.join(plan['unlisted'])}", err=True)
 

@@ -9,6 +9,7 @@ import click
 from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.cluster.subscription import subscription_field, subscription_option
+from provd.cli.confirmation import print_summary
 from provd.cli.consents import ask_consents, missing_options, to_go_on
 from provd.cli.errors import Blocked, Failed, WrongUse
 from provd.cli.operations import finish, idle_host
@@ -36,6 +37,7 @@ from provd.cli.provisioning.new_machine import (
     start_inspection,
     unregistered_mac,
 )
+from provd.cli.provisioning.plan_rows import plan_lines
 from provd.cli.provisioning.restore_preview import untested_option
 from provd.cli.provisioning.system_disks import contents
 from provd.cli.provisioning.wipe import describe_disk
@@ -114,6 +116,8 @@ def _print_inspection(found: views.InspectionView) -> None:
         for disk in found["disks"]
     ]
     print_table(("key", "disk", "contents", "proposed"), rows, none="The machine has reported no disk")
+    if has_proposal and found["proposal"]["note"]:
+        click.echo(found["proposal"]["note"], err=True)
 
 
 def _proposed_command(inspection: views.InspectionView) -> str:
@@ -135,10 +139,16 @@ def _proposed_command(inspection: views.InspectionView) -> str:
 @click.argument("host", default="", shell_complete=complete_host)
 @click.option("--type", "server_type", metavar="KEY", help="The server type of a new machine.")
 @click.option("--name", help="Its name. Default: the one that it has in provd.")
-@click.option("--disk", "keys", multiple=True, metavar="KEY", help="Erase this disk. Default: a blank one.")
+@click.option(
+    "--disk",
+    "keys",
+    multiple=True,
+    metavar="KEY",
+    help="Erase this disk. Default: that of its type, if blank.",
+)
 @click.option("--filesystem", type=click.Choice(list(RAIDS)), help="Default: the configured one.")
 @click.option("--raid", metavar="LEVEL", help="For several disks with zfs or btrfs. raid1 is a mirror.")
-@click.option("--address", "cidr", metavar="IP/PREFIX", help="Default: the one that it got by DHCP.")
+@click.option("--address", "cidr", metavar="IP/PREFIX", help="Default: from its type, or its DHCP lease.")
 @click.option("--gateway", metavar="IP")
 @click.option("--dns", metavar="IP")
 @click.option("--network-like", metavar="NODE", help="Give it the bridges and corosync links of this node.")
@@ -204,6 +214,7 @@ def install(
     system = report["system"]
     if not options["filesystem"] and found["proposal"]["reason"] and system != found["proposal"]["system"]:
         click.echo(_proposed_command(found), err=True)
+    print_summary({"Settings": plan_lines(report["plan"])})
     what = f"{request['hostname']} with {system['label']}" if system else request["hostname"]
     erased = "; ".join(f"{describe_disk(disk)}: {contents(disk)}" for disk in disks)
     plan = f"This installs {what}. The machine is {found['machine']}. It erases {erased}."
@@ -329,5 +340,6 @@ def _choose_disks(inspection: views.InspectionView, keys: Sequence[str]) -> list
         listed = "; ".join(f"{key}: {describe_disk(disk)}, {contents(disk)}" for key, disk in by_key.items())
         typo = "".join(f"No disk has the key {key}. " for key in chosen if key not in by_key)
         has = listed or "no disk"
-        raise WrongUse(f"{typo}Select the disk to erase with --disk KEY. The machine has: {has}")
+        why = typo or f"{inspection['proposal']['note']} ".lstrip()
+        raise WrongUse(f"{why}Select the disk to erase with --disk KEY. The machine has: {has}")
     return [by_key[key] for key in chosen]

@@ -76,11 +76,12 @@ def _default_type(client: Client) -> str:
 
 
 def ask_server_type(client: Client, host: str) -> str | None:
-    """Ask for the server type of an unregistered machine, if there are several and none is the default."""
+    """Ask for the server type of an unregistered machine, if there are several. The default comes first."""
     types = _types_for_new_hosts(client)
-    if len(types) < 2 or "default" in types or not unregistered_mac(client, host):
+    if len(types) < 2 or not unregistered_mac(client, host):
         return None
-    return choose("Which server type is it?", {key: f"{name} ({key})" for key, name in types.items()})
+    keys = sorted(types, key=lambda key: key != "default")
+    return choose("Which server type is it?", {key: f"{types[key]} ({key})" for key in keys})
 
 
 def start_inspection(client: Client, host: str, server_type: str | None) -> views.OperationView:
@@ -115,8 +116,19 @@ def last_inspection(client: Client, host: str) -> views.InspectionView | None:
     return found if found["outcome"] in (None, "done") else None
 
 
+def _require_type(host: views.HostView, server_type: str) -> None:
+    """Raise `WrongUse` if a registered host has another server type."""
+    if host["server_type"] != server_type:
+        raise WrongUse(
+            f"{host['hostname']} has the server type {host['server_type']}. To change that, run: "
+            f"provd host edit {host['hostname']} --type {server_type}"
+        )
+
+
 def inspected(client: Client, host: str, server_type: str | None) -> views.InspectionView:
     """Return the result of a machine's inspection. It is registered and inspected first if needed."""
+    if server_type and not unregistered_mac(client, host):
+        _require_type(client.host(host), server_type)
     found = last_inspection(client, host)
     if found is not None and found["outcome"] == "done":
         return found

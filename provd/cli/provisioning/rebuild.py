@@ -26,6 +26,7 @@ from provd.cli.output import (
     print_json,
     test_option,
 )
+from provd.cli.provisioning.plan_rows import plan_lines
 from provd.cli.provisioning.rehearsal import rehearse
 from provd.cli.provisioning.restore_preview import (
     ask_root_password,
@@ -173,7 +174,13 @@ def rebuild(
     ]
     title = "Install" if report.get("first_installation") else "Rebuild"
     print_summary(
-        {title: [what_happens(report)], "Way back": way_back, **root_password(report), **losses([report])}
+        {
+            title: [what_happens(report)],
+            "Settings": plan_lines(report["plan"]),
+            "Way back": way_back,
+            **root_password(report),
+            **losses([report]),
+        }
     )
     erased = ", ".join(report["disks"]) or "the disk"
     discarded = discarded_guests_clause(report, guest_labels(report, report.get("guests", ())))

@@ -27,6 +27,7 @@ from provd.cli.output import (
     print_json,
 )
 from provd.cli.provisioning.manual_install import ask_manual_login, fingerprint_option, print_sheet
+from provd.cli.provisioning.plan_rows import plan_lines
 from provd.cli.provisioning.restore_preview import (
     ask_root_password,
     keep_password_option,
@@ -217,7 +218,13 @@ def show_replacement(
     print_findings([report], verbose)
     plan = _plan(report, body) if with_plan else {}
     print_summary(
-        {"Replace": [_what_happens(report, body)], **root_password(report), **losses([report]), **plan}
+        {
+            "Replace": [_what_happens(report, body)],
+            "Settings": plan_lines(report["plan"]),
+            **root_password(report),
+            **losses([report]),
+            **plan,
+        }
     )
 
 

@@ -10,7 +10,7 @@ Source of the tables: the Proxmox installer, 8.4 to 9.2.
 import re
 from collections import Counter
 
-from attrs import frozen
+from attrs import field, frozen
 
 from provd.domain.disks.names import NameForm, form_of
 from provd.domain.disks.names import parse_disk as parse_disk
@@ -92,6 +92,8 @@ class InstallPlan:
     """Whether the host was a node whose running system provd has read."""
     reboot_on_error: bool = True
     """False: the installer waits in a root shell, with the error on its screen."""
+    sources: Mapping[str, str] = field(factory=dict, eq=False)
+    """Where the values come from, in words, by the names of these fields."""
 
     @property
     def fqdn(self) -> str:

@@ -9,6 +9,7 @@ from provd.config.provisioning import Config, InstallSection
 from provd.config.server_types import ServerType
 from provd.domain.failures import NoPlan
 from provd.domain.hosts import Host, HostOptions
+from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.root_system import RootSystem
 from provd.store import hosts
@@ -19,7 +20,19 @@ from provd.store.database import Db
 def planned_system(config: Config, server_type: ServerType | None, host: Host) -> RootSystem | None:
     """Return the file system, RAID level and disk count of the host's plan, or None if it is invalid."""
     plan = plan_or_reason(config, server_type, host)
-    return None if isinstance(plan, NoPlan) else RootSystem(plan.filesystem, plan.raid, len(plan.disks))
+    return None if isinstance(plan, NoPlan) else RootSystem.of(plan)
+
+
+def with_sources_of(proposed: InstallPlan, plan: InstallPlan) -> InstallPlan:
+    """Return the plan of a request, in which each proposed value has the source that it was proposed with."""
+    is_same = {
+        "address": plan.address == proposed.address,
+        "filesystem": (plan.filesystem, plan.raid) == (proposed.filesystem, proposed.raid),
+        "disks": set(plan.disks) == set(proposed.disks),
+    }
+    return evolve(
+        plan, sources={**plan.sources, **{name: proposed.sources[name] for name in is_same if is_same[name]}}
+    )
 
 
 def layouts_to_follow(db: Db, config: Config, server_type: ServerType | None, host: Host) -> list[Layout]:

@@ -7,30 +7,32 @@ from typing import Annotated
 import trio
 from attrs import evolve, frozen
 
-from provd.baremetal.installer.plan import make_plan
+from provd.baremetal.installer.plan import Draft, draft_plan, make_plan
+from provd.baremetal.installer.type_problems import problems_in_words, where_to_correct
 from provd.config.provisioning import Config
-from provd.config.server_types import ServerTypes
+from provd.config.server_types import ServerType, ServerTypes
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.baremetal.inspection import Inspection
 from provd.domain.checks import Check, Result
 from provd.domain.cluster.cluster import parse_cluster_name
 from provd.domain.cluster.untested import Untested
+from provd.domain.disks.names import SYSTEM_DISK
 from provd.domain.errors import Conflict, Invalid, NotFound, ProvdError
 from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, OperationId, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.domain.provisioning.boot_mode import BootChoice
-from provd.domain.provisioning.install_plan import parse_filesystem, parse_raid
-from provd.domain.provisioning.root_system import Proposal, RootSystem, propose
+from provd.domain.provisioning.install_plan import InstallPlan, parse_filesystem, parse_raid
+from provd.domain.text.printable import Prose
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.operations.runner import Operations
 from provd.provisioning.add.create_cluster import ClusterCreator, ClusterRequest
 from provd.provisioning.add.install_choices import (
     layouts_to_follow,
     options_with_root_system,
-    planned_system,
+    with_sources_of,
 )
 from provd.provisioning.add.network_proposal import NetworkProposal, propose_network
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
@@ -62,7 +64,9 @@ class InstallRequest:
     raid: Annotated[str, parse_raid] | None = None
     """`raid1` is a mirror. One disk needs none."""
     address: StaticAddress | None = None
-    """Default: the installer keeps its DHCP lease."""
+    """Default: the host's own, such as one from its server type. Without one, as with `dhcp`."""
+    dhcp: bool = False
+    """Without `address`: the installer keeps its DHCP lease."""
     new_cluster: str | None = None
     """The name of a cluster that the host creates, if provd has none."""
     subscription: bool = False
@@ -79,7 +83,8 @@ class InstallRequest:
 class InstallCheck:
     """What an installation would do."""
 
-    system: RootSystem | None
+    plan: InstallPlan | None
+    """None: a check says why there is none."""
     checks: Sequence[Check]
     """Those that are not OK."""
     network: NetworkProposal | None
@@ -116,6 +121,8 @@ class MachineAdder:
                 f"the server type {wanted.server_type} has the boot mode original, which has no live system",
                 advice=[instead],
             )
+        if problems := problems_in_words(self.config, self.server_types, wanted.server_type):
+            raise Conflict(problems, advice=[where_to_correct(self.server_types, wanted.server_type)])
         self.app_state.store.read(lambda db: self.live_images.require_any(db, instead))
         host = await self.registry.register(wanted, by)
         try:
@@ -145,19 +152,18 @@ class MachineAdder:
             raise Conflict(f"provd cannot check whether {host.hostname} is in the cluster: {lookup.survey}")
         return await self.operations.start(host_id, Kind.INSPECTION, by)
 
-    def configured_system(self, host: Host) -> RootSystem:
-        """Return the file system and RAID level that a request without `filesystem` and `raid` installs."""
-        planned = planned_system(self.config, self.server_types.of(host), host)
-        return planned or RootSystem.on_one_disk(self.config.install.filesystem)
+    def draft(self, host: Host, inspection: Inspection, *, follows_nodes: bool) -> Draft:
+        """Return the plan that provd proposes for the inspected machine.
 
-    def proposal(self, host: Host, inspection: Inspection) -> Proposal:
-        """Propose a root file system for the inspected machine, from the configuration and other nodes."""
-        server_type = self.server_types.of(host)
+        Unless it `follows_nodes`, it has the file system that a request without `filesystem` installs.
+        """
+        server_type = self.server_types.of(host) or _removed_type(host)
         layouts = self.app_state.store.read(lambda db: layouts_to_follow(db, self.config, server_type, host))
-        return propose(self.configured_system(host), layouts if self.access.joins(host) else (), inspection)
+        others = layouts if follows_nodes and self.access.joins(host) else ()
+        return draft_plan(self.config, server_type, host, inspection, others)
 
     async def check(self, host_id: HostId, request: InstallRequest) -> InstallCheck:
-        """Return the root file system that `install` would set up, and the preflight checks that are not OK.
+        """Return the plan that `install` would carry out, and the preflight checks that are not OK.
         It changes nothing. Raises `Refused`.
         """
         host = self.app_state.host(host_id)
@@ -185,8 +191,9 @@ class MachineAdder:
         if facts.profile.network is None and any(check.name == "links" and check.blocks for check in checks):
             with suppress(Invalid):  # The check has other advice.
                 network = await propose_network(self.systems, facts)
+        proposed = self.draft(host, inspection, follows_nodes=request.filesystem is not None).plan
         return InstallCheck(
-            planned_system(self.config, facts.server_type, facts.host),
+            with_sources_of(proposed, facts.plan) if isinstance(facts.plan, InstallPlan) else None,
             [check for check in checks if check.result is not Result.OK],
             network,
         )
@@ -206,7 +213,9 @@ class MachineAdder:
 
     def _options(self, host: Host, request: InstallRequest) -> HostOptions:
         """Return the host's options with the address, disks, file system and RAID level of the request."""
-        chosen = evolve(host, options=evolve(host.options, address=request.address, disks=request.disks))
+        address = request.address or (None if request.dhcp else host.options.address)
+        dhcp = address is None and host.options.dhcp
+        chosen = evolve(host, options=evolve(host.options, address=address, dhcp=dhcp, disks=request.disks))
         return options_with_root_system(
             self.config, self.server_types.of(host), chosen, request.filesystem, request.raid
         )
@@ -277,6 +286,13 @@ class MachineAdder:
         )
         change.note(NewActivity(event=Event.HOST_MACHINE_CONFIRMED, message=message, host_id=host_id))
         return before, identity
+
+
+def _removed_type(host: Host) -> ServerType:
+    """Return a type without settings in place of the host's removed one. A check blocks that host."""
+    return ServerType(
+        key=host.server_type, display_name=Prose(host.server_type), boot_disk=SYSTEM_DISK, hostname_prefix=""
+    )
 
 
 def _is_answered(check: Check) -> bool:

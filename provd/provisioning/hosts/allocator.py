@@ -4,8 +4,11 @@ from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 from itertools import count
 
+from attrs import evolve
+
 from provd.domain.errors import Conflict
-from provd.domain.hosts import AddressPool, HostOptions, IPAddress, StaticAddress
+from provd.domain.hosts import AddressPool, Host, HostOptions, IPAddress, StaticAddress
+from provd.domain.lifecycle import State
 from provd.store import hosts
 from provd.store.cluster import node_machines
 from provd.store.database import Db
@@ -43,6 +46,22 @@ class Allocator:
                 return pool.static(ip)
         raise Conflict(f"all addresses from {pool.first.ip} to {pool.last} are taken")
 
+    def readdressed(self, host: Host, old: AddressPool | None, new: AddressPool | None) -> Host:
+        """Return a host whose server type has changed with an address from the range of the new one.
+
+        A host keeps an address that its owner has named, or with which it was installed.
+        """
+        address = host.options.address
+        is_named = host.declared.address is not None or host.declared.dhcp
+        is_reserved = address is None or (old is not None and address.cidr.ip in old)
+        fits = address is not None and new is not None and address.cidr.ip in new
+        if host.state is not State.REGISTERED or is_named or not is_reserved or fits:
+            return host
+        address = self.address(new) if new is not None else None
+        return evolve(
+            host, options=evolve(host.options, address=address), learned=evolve(host.learned, address=address)
+        )
+
     @cached_property
     def _taken_names(self) -> set[str]:
         """The names of all hosts and nodes, and those that are given out in this transaction."""
@@ -53,6 +72,9 @@ class Allocator:
     def _taken_addresses(self) -> set[IPAddress]:
         """The IP addresses that hosts have now, or will have after their next rebuild."""
         everyone = hosts.everyone(self._db)
-        options = (*(host.options for host in everyone), *self._given_options)
+        options = (
+            *(part for host in everyone for part in (host.options, host.learned)),
+            *self._given_options,
+        )
         static = (option.address.cidr.ip for option in options if option.address is not None)
         return {*static, *(host.ip for host in everyone if host.ip is not None)}

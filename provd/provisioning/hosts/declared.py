@@ -8,13 +8,16 @@ import hashlib
 import json
 from collections.abc import Iterator, Mapping, Sequence
 
-from attrs import frozen
+from attrs import evolve, frozen
 
+from provd.config.server_types import ServerTypes
 from provd.domain.baremetal.identity import best_label
 from provd.domain.errors import Conflict, Problem, Refused
-from provd.domain.hosts import Host
+from provd.domain.hosts import Host, HostOptions
+from provd.domain.provisioning.declared_options import replaced, split
 from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
+from provd.provisioning.hosts.server_type import range_notes
 from provd.store import hosts
 from provd.store.baremetal import identities
 from provd.store.database import Db
@@ -53,6 +56,7 @@ class HostChange:
     fields: Sequence[FieldChange] = ()
     problem: str = ""
     """Why it is not possible."""
+    notes: Sequence[str] = ()
 
 
 @frozen(kw_only=True)
@@ -61,6 +65,8 @@ class HostsPlan:
     """Hosts that stay as they are have none."""
     unlisted: Sequence[str]
     """Registered hosts without a definition. They also stay as they are."""
+    notes: Sequence[str] = ()
+    """Where a host differs from what its definition suggests, and stays so."""
 
     @property
     def id(self) -> str:
@@ -80,6 +86,7 @@ class DeclaredHosts:
     """Makes the registered hosts match a list of definitions, or previews that."""
 
     registry: HostRegistry
+    server_types: ServerTypes
     app_state: AppState
 
     async def plan(self, definitions: Sequence[HostDefinition], by: str) -> HostsPlan:
@@ -123,34 +130,61 @@ class DeclaredHosts:
 
         A host without a name gets none of the `used` ones.
         """
-        listed = {definition.mac for definition in definitions}
-        unlisted = [host.hostname for host in hosts.everyone(change.db) if host.mac not in listed]
+        known = (hosts.declared_as(change.db, wanted.mac, wanted.hostname) for wanted in definitions)
+        listed = {host.id for host in known if host is not None}
+        unlisted = [host.hostname for host in hosts.everyone(change.db) if host.id not in listed]
         names = used | {definition.hostname for definition in definitions if definition.hostname}
-        allocator = Allocator(change.db, names, [definition.options for definition in definitions])
+        given = [part for definition in definitions for part in (definition.options, definition.learned)]
+        allocator = Allocator(change.db, names, given)
         changes = [self._write_one(change, definition, by, allocator) for definition in definitions]
-        return HostsPlan(changes=[host for host in changes if host.fields or host.problem], unlisted=unlisted)
+        return HostsPlan(
+            changes=[host for host in changes if host.fields or host.problem],
+            unlisted=unlisted,
+            notes=[note for host in changes for note in host.notes],
+        )
 
     def _write_one(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> HostChange:
         """Register the defined host, or update the one with its MAC address, and return the changed fields.
 
         A refusal is returned as the `problem`, and not raised.
         """
-        host = next(iter(hosts.find_by_mac(change.db, [wanted.mac])), None)
-        before = flatten(definition_of(change.db, host)) if host is not None else {}
+        host = hosts.declared_as(change.db, wanted.mac, wanted.hostname)
+        notes = []
+        if host is not None and host.mac != wanted.mac:
+            notes.append(
+                f"{host.hostname} has moved to the machine {host.mac}. Update `mac` and `serial` in the file."
+            )
+            wanted = evolve(wanted, serial=None)
+        elif host is not None:
+            hosts.forget_replaced_mac(change.db, host.id)
+        before = flatten(_described(change.db, host, options=host.options)) if host is not None else {}
         try:
             if host is None:
                 after = self.registry.add(change, wanted, by, allocator)
             else:
-                after = self.registry.update(change, host, wanted, by)
+                after = self.registry.update(change, host, wanted, by, allocator)
         except Refused as exc:
             name = host.hostname if host is not None else wanted.hostname or str(wanted.mac)
             return HostChange(hostname=name, is_new=host is None, problem=str(exc))
-        fields = list(differences(before, flatten(definition_of(change.db, after))))
-        return HostChange(hostname=after.hostname, is_new=host is None, fields=fields)
+        fields = list(differences(before, flatten(_described(change.db, after, options=after.options))))
+        notes += [
+            f"{after.hostname} keeps the option `{name}` that an operation has given it in place of the "
+            "file's. Export the hosts to see it, and edit the host to change it."
+            for name in replaced(after)
+        ]
+        if host is not None and host.server_type != after.server_type:
+            notes += range_notes(self.server_types, after)
+        return HostChange(hostname=after.hostname, is_new=host is None, fields=fields, notes=notes)
 
 
 def definition_of(db: Db, host: Host) -> Values:
-    """Return the definition of a registered host as plain values, without the empty ones."""
+    """Return the definition of a registered host, with the learned options apart from its owner's."""
+    options, learned = split(host)
+    return _described(db, host, options=options, learned=learned)
+
+
+def _described(db: Db, host: Host, **parts: HostOptions) -> Values:
+    """Return a host with these `parts` of its options as plain values, without the empty ones."""
     identity = identities.get(db, host.id)
     serial = None
     if identity.confirmed and identity.known is not None:
@@ -161,7 +195,7 @@ def definition_of(db: Db, host: Host) -> Values:
         "server_type": host.server_type,
         "serial": serial,
         "protected": host.protected,
-        "options": json.loads(options_to_json(host.options)),
+        **{name: json.loads(options_to_json(options)) for name, options in parts.items()},
     }
     return {name: value for name, value in values.items() if value}
 

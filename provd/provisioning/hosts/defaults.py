@@ -1,8 +1,10 @@
 """Makes new hosts like the existing nodes: their domain, time zone and repositories become the defaults."""
 
 from collections.abc import Mapping
+from contextlib import suppress
 
 from provd.admin.settings.settings import DEFAULT_TYPE_KEY, Settings
+from provd.domain.errors import Invalid
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.profile import Repositories
 
@@ -23,4 +25,5 @@ async def propose_defaults(
     profile = default.get("profile") or {}
     if "repositories" not in profile and "subscription_key" not in profile:
         changed = {**default, "profile": {**profile, "repositories": str(repositories)}}
-        await settings.change({DEFAULT_TYPE_KEY: changed}, by=by)
+        with suppress(Invalid):  # A type that cannot work has its own alert.
+            await settings.change({DEFAULT_TYPE_KEY: changed}, by=by)

@@ -5,7 +5,7 @@ from typing import Annotated
 
 from attrs import evolve, frozen
 
-from provd.baremetal.installer.plan import make_plan
+from provd.baremetal.installer.plan import check_options
 from provd.baremetal.stuck_live_systems import StuckLiveSystems
 from provd.config.fields import Disk
 from provd.config.provisioning import Config
@@ -18,6 +18,9 @@ from provd.domain.hosts import Host, HostId, Mac, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, kind_words
 from provd.domain.provisioning.boot_mode import BootChoice
+from provd.domain.provisioning.declared_options import DHCP, declare, without_system
+from provd.provisioning.hosts.allocator import Allocator
+from provd.provisioning.hosts.server_type import with_type
 from provd.provisioning.preflight import address_conflicts
 from provd.proxmox.access import ClusterAccess
 from provd.store import hosts, operations, unfinished_steps
@@ -41,9 +44,9 @@ class HostEdit:
     """The machine's serial number or UUID. provd then installs no other machine."""
     address: StaticAddress | None = None
     dhcp: bool = False
-    """Remove the static address."""
+    """Give up the static address."""
     disks: tuple[Disk, ...] | None = None
-    """The disks to install on. An empty list: those of the server type."""
+    """The disks to install on. An empty list: those of the server type, with its file system."""
     boot_mode: BootChoice | None = None
     """How it boots the installer. provd also forgets that the live system got stuck on it."""
 
@@ -65,20 +68,23 @@ class HostEditor:
         def write(change: Change) -> Host:
             db = change.db
             old = hosts.get(db, host_id)
-            new = self._with_boot_mode(_edited(old, wanted), wanted.boot_mode)
+            new = _edited(old, wanted)
+            if wanted.server_type and wanted.server_type != old.server_type:
+                new = with_type(db, self.server_types, new, self._known(wanted.server_type), Allocator(db))
+            new = self._with_boot_mode(new, wanted.boot_mode)
             identity = identities.get(db, host_id)
             changes = list(_differences(old, new))
             if wanted.serial is not None and not identity.is_confirmed_as(wanted.serial):
                 changes.append(f"machine {wanted.serial.described}")
                 identities.put(db, host_id, evolve(identity, known=wanted.serial, confirmed=True))
-            if not changes:
+            if not changes and new.options == old.options:
                 return old
             self._check(db, old, new)
             hosts.rename(db, host_id, new.hostname)
             hosts.set_mac(db, host_id, new.mac)
             hosts.set_server_type(db, host_id, new.server_type)
-            hosts.set_options(db, host_id, new.options)
-            message = f"edited by {by}: {'; '.join(changes)}"
+            hosts.save_declared(db, new)
+            message = f"edited by {by}: {'; '.join(changes) or 'options'}"
             change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
             return hosts.get(db, host_id)
 
@@ -91,10 +97,17 @@ class HostEditor:
         """Return the host with this boot mode. If its type has that too, the host follows the type again."""
         if choice is None:
             return host
-        of_type = evolve(host, options=evolve(host.options, boot_mode=None))
+        of_type = declare(host, {"boot_mode": None})
         if self.server_types.boot_choice(of_type) is choice:
             return of_type
-        return evolve(host, options=evolve(host.options, boot_mode=choice))
+        return declare(host, {"boot_mode": choice})
+
+    def _known(self, key: str) -> str:
+        """Return the key of a server type. Raises `Invalid` if there is no such type."""
+        if key not in self.server_types.current:
+            known = ", ".join(sorted(self.server_types.current)) or "none"
+            raise Invalid(f"there is no server type {key!r}. Known: {known}", "server_type")
+        return key
 
     def _check(self, db: Db, old: Host, new: Host) -> None:
         """Raise `Invalid` if the edited host would clash with another machine or could not be installed.
@@ -114,11 +127,7 @@ class HostEditor:
         if new.options.address != old.options.address:
             _check_address(new, others, nodes)
             _check_address_conflicts(db, new, self.config.server.public_url)
-        server_type = self.server_types.of(new)
-        if server_type is None:
-            known = ", ".join(sorted(self.server_types.current)) or "none"
-            raise Invalid(f"there is no server type {new.server_type!r}. Known: {known}", "server_type")
-        make_plan(self.config, server_type, new)
+        check_options(self.config, self.server_types.current[self._known(new.server_type)], new)
         leaves = self.server_types.is_standalone(new) and not self.server_types.is_standalone(old)
         if leaves and self.access.joins(old) and _node_named_like(old, nodes) is not None:
             raise Invalid(
@@ -154,22 +163,18 @@ class HostEditor:
 
 
 def _edited(host: Host, wanted: HostEdit) -> Host:
-    """Return a copy of the host with the edit applied.
+    """Return a copy of the host with the edited name, MAC address, address and disks.
 
     Raises `Invalid` if it has both DHCP and an address.
     """
     if wanted.dhcp and wanted.address is not None:
         raise Invalid("choose either DHCP or a static address", "address")
-    address = None if wanted.dhcp else (wanted.address or host.options.address)
-    disks = host.options.disks if wanted.disks is None else (wanted.disks or None)
-    options = evolve(host.options, address=address, disks=disks)
-    return evolve(
-        host,
-        hostname=wanted.hostname or host.hostname,
-        mac=wanted.mac or host.mac,
-        server_type=wanted.server_type or host.server_type,
-        options=options,
-    )
+    if wanted.dhcp or wanted.address is not None:
+        host = declare(host, {"address": wanted.address or DHCP})
+    if wanted.disks is not None:
+        host = declare(host, {"disks": wanted.disks or None})
+        host = host if wanted.disks else without_system(host)
+    return evolve(host, hostname=wanted.hostname or host.hostname, mac=wanted.mac or host.mac)
 
 
 def _differences(old: Host, new: Host) -> Iterator[str]:
@@ -182,11 +187,12 @@ def _differences(old: Host, new: Host) -> Iterator[str]:
 def _described(host: Host) -> dict[str, str]:
     """Return the host's editable fields as text, by their labels."""
     address = host.options.address
+    otherwise = "from DHCP" if host.options.dhcp or host.ip is None else str(host.ip)
     return {
         "name": host.hostname,
         "MAC address": str(host.mac),
         "server type": host.server_type,
-        "address": f"{address.cidr} via {address.gateway} (DNS {address.dns})" if address else "from DHCP",
+        "address": f"{address.cidr} via {address.gateway} (DNS {address.dns})" if address else otherwise,
         "disks": ", ".join(host.options.disks or ["default"]),
         "boot mode": host.options.boot_mode or "default",
     }

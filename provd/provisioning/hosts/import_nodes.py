@@ -156,18 +156,11 @@ class NodeImporter:
         return skipped
 
     def _replace_placeholder_type(self, change: Change, *, server_type: str, by: str) -> None:
-        """Give `server_type` to each imported host that still has the placeholder type and was never used.
-
-        If the type names disks, they replace the host's single system disk.
-        """
-        has_raid = bool(self.server_types.current[server_type].disks)
+        """Give `server_type` to each imported host that still has the placeholder type and was never used."""
         for host in hosts.everyone(change.db):
             if awaits_type(change.db, self.server_types, host):
-                if has_raid and len(host.options.disks or ()) == 1:
-                    hosts.set_options(change.db, host.id, evolve(host.options, disks=None))
-                current = hosts.get(change.db, host.id)
-                wanted = HostDefinition(mac=current.mac, server_type=server_type, options=current.options)
-                self.registry.update(change, current, wanted, by)
+                wanted = HostDefinition(mac=host.mac, server_type=server_type, options=host.declared)
+                self.registry.update(change, host, wanted, by, Allocator(change.db))
 
     async def _remember_imported(self, cluster: Cluster) -> None:
         """Store which current nodes have or had a host, so that a removed host is not imported automatically.
@@ -282,7 +275,7 @@ class NodeImporter:
         wanted = HostDefinition(mac=found.mac, server_type=server_type, hostname=name)
         host = self.registry.add(change, wanted, by, Allocator(change.db))
         system: Sequence[str] = found.layout.disks if found.layout is not None else ()
-        has_raid = bool(self.server_types.current[server_type].disks)
+        has_raid = self.server_types.current[server_type].has_raid
         disks = tuple(system) if len(system) == 1 and not has_raid else None
         hosts.set_options(change.db, host.id, evolve(host.options, address=None, disks=disks))
         return host

@@ -4,7 +4,7 @@ from typing import Annotated
 
 from attrs import Factory, evolve, frozen
 
-from provd.baremetal.installer.plan import make_plan
+from provd.baremetal.installer.plan import check_options
 from provd.baremetal.power.passwords import PowerPasswords, without_passwords
 from provd.cluster.old_volumes.records import list_adopted
 from provd.config.provisioning import Config
@@ -15,8 +15,9 @@ from provd.domain.cluster.recognition import recognize
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, parse_hostname, parse_reason
 from provd.domain.lifecycle import BOOTS, Boots
+from provd.domain.provisioning.declared_options import declare, differences, options_of, settings_of
 from provd.provisioning.hosts.allocator import Allocator
-from provd.provisioning.hosts.server_type import IMPORTED, awaits_type
+from provd.provisioning.hosts.server_type import IMPORTED, awaits_type, with_type
 from provd.provisioning.hosts.used_names import UsedNames
 from provd.store import hosts, operations
 from provd.store.baremetal import identities
@@ -39,6 +40,8 @@ class HostDefinition:
     protected: Annotated[str, parse_reason, str] | None = None
     """Why the host must not be rebuilt."""
     options: HostOptions = Factory(HostOptions)
+    learned: HostOptions = Factory(HostOptions)
+    """The options that provd had learned at an export. They only apply to a host that is not registered."""
 
 
 @frozen(eq=False)
@@ -72,17 +75,20 @@ class HostRegistry:
         name = _fixed_name(change.db, wanted) or allocator.hostname(server_type.hostname_prefix)
         if (imported := self._imported(change.db, wanted)) is not None:
             hosts.set_mac(change.db, imported.id, wanted.mac)
-            hosts.set_options(change.db, imported.id, HostOptions())
-            return self.update(change, hosts.get(change.db, imported.id), wanted, by)
+            return self.update(change, hosts.get(change.db, imported.id), wanted, by, allocator)
         label = hosts.label_seen(change.db, wanted.mac)
-        options = without_passwords(wanted.options)
-        if options.address is None and server_type.addresses is not None:
+        declared = without_passwords(wanted.options)
+        learned = without_passwords(wanted.learned)
+        options = options_of(settings_of(learned) | settings_of(declared))
+        if options.address is None and not options.dhcp and server_type.addresses is not None:
             options = evolve(options, address=allocator.address(server_type.addresses))
-        host = hosts.register(change.db, name, wanted.mac, wanted.server_type, options, change.at)
+        host_id = hosts.register(change.db, name, wanted.mac, wanted.server_type, declared, change.at).id
+        hosts.set_options(change.db, host_id, options)
+        host = hosts.get(change.db, host_id)
         removed_hosts.give_back(change.db, host)
         list_adopted(change.db)
         self._power_passwords.save(change.db, host, wanted.options)
-        make_plan(self._config, server_type, host)
+        check_options(self._config, server_type, host)
         if wanted.serial is not None:
             identities.put(change.db, host.id, HostIdentity(known=wanted.serial, confirmed=True))
         elif label:  # reported by the machine itself, so somebody has to confirm it
@@ -116,26 +122,23 @@ class HostRegistry:
         is_plain = evolve(host.options, disks=None) == HostOptions()
         return host if is_mac_free and is_plain and awaits_type(db, self._server_types, host) else None
 
-    def update(self, change: Change, host: Host, wanted: HostDefinition, by: str) -> Host:
+    def update(
+        self, change: Change, host: Host, wanted: HostDefinition, by: str, allocator: Allocator
+    ) -> Host:
         """Update a registered host to match its definition, and return it.
 
-        Only what differs is changed. Without a `serial` or `protected`, the host keeps its own. Raises
-        `Conflict` for what cannot change, and `Invalid` if the host could not be installed.
+        Only what differs from its last definition is changed. Without a `serial` or `protected`, the host
+        keeps its own. Raises `Conflict` for what cannot change, and `Invalid` if it could not be installed.
         """
         if wanted.hostname not in (None, host.hostname):
             raise Conflict(
-                f"{host.mac} is {host.hostname}, and hosts cannot be renamed this way: run "
-                f"`provd host edit {host.hostname} --name {wanted.hostname}`"
+                f"{host.mac} is {host.hostname}, and hosts cannot be renamed this way: correct the name in "
+                f"the file, or run `provd host edit {host.hostname} --name {wanted.hostname}`"
             )
+        new = declare(host, differences(host.declared, without_passwords(wanted.options)))
         if wanted.server_type != host.server_type:
-            host = self._change_type(change, host, wanted.server_type, by)
-        options = wanted.options
-        if options.address is None and self._server_type(wanted.server_type).addresses is not None:
-            options = evolve(options, address=host.options.address)  # it got one from the pool
-        if options != host.options:
-            host = self._configure(change, host.id, options, by)
-        else:
-            self._power_passwords.save(change.db, host, wanted.options)
+            new = self._change_type(change, new, wanted.server_type, by, allocator)
+        host = self._save(change, host, new, wanted.options, by)
         identity = identities.get(change.db, host.id)
         if wanted.serial is not None and not identity.is_confirmed_as(wanted.serial):
             identities.put(change.db, host.id, evolve(identity, known=wanted.serial, confirmed=True))
@@ -160,14 +163,15 @@ class HostRegistry:
             )
         return server_type
 
-    def _change_type(self, change: Change, host: Host, key: str, by: str) -> Host:
-        """Change the host's server type, and log it.
+    def _change_type(self, change: Change, host: Host, key: str, by: str, allocator: Allocator) -> Host:
+        """Change the host's server type, log that, and return the host with the options that follow from it.
 
-        Raises `Conflict` if the host is busy, and `Invalid` if it could not be installed with that type.
+        Raises `Conflict` if the host is busy.
         """
         server_type = self._server_type(key)
         if (busy := operations.busy(change.db, host)) is not None:
             raise Conflict(busy)
+        host = with_type(change.db, self._server_types, host, key, allocator)
         hosts.set_server_type(change.db, host.id, key)
         change.note(
             NewActivity(
@@ -176,7 +180,7 @@ class HostRegistry:
                 host_id=host.id,
             )
         )
-        return self._checked(change, host.id)
+        return host
 
     async def ignore(self, mac: Mac, ignored: bool, by: str) -> None:
         """Ignore a discovered machine, or show it again. Raises `NotFound`."""
@@ -194,29 +198,34 @@ class HostRegistry:
         await self._app_state.change(write)
 
     async def configure(self, host_id: HostId, options: HostOptions, by: str) -> Host:
-        """Replace all options of a host. Raises `Invalid` if it could not be installed.
+        """Replace the options of a host, which keeps its learned address and disks unless they name others.
 
-        Boot options apply from the next PXE boot, the others from the next rebuild.
+        An option that does not change stays declared or learned. Raises `Invalid` if the host could not be
+        installed.
         """
-        return await self._app_state.change(lambda change: self._configure(change, host_id, options, by))
 
-    def _configure(self, change: Change, host_id: HostId, options: HostOptions, by: str) -> Host:
-        """Replace and validate the host's options, and store its power passwords separately."""
-        hosts.set_options(change.db, host_id, without_passwords(options))
-        host = self._checked(change, host_id)
-        self._power_passwords.save(change.db, host, options)
-        change.note(
-            NewActivity(event=Event.HOST_CONFIGURED, message=f"options changed by {by}", host_id=host_id)
-        )
-        return host
+        def write(change: Change) -> Host:
+            host = hosts.get(change.db, host_id)
+            new = declare(host, differences(host.options, without_passwords(options)))
+            has_password = options != without_passwords(options)
+            return self._save(change, host, new, options, by, is_news=has_password)
 
-    def _checked(self, change: Change, host_id: HostId) -> Host:
-        """Read the host again, and return it. Raises `Invalid` if no install plan can be made for it."""
-        host = hosts.get(change.db, host_id)
-        server_type = self._server_types.of(host)
-        if server_type is not None:
-            make_plan(self._config, server_type, host)
-        return host
+        return await self._app_state.change(write)
+
+    def _save(
+        self, change: Change, old: Host, new: Host, given: HostOptions, by: str, *, is_news: bool = False
+    ) -> Host:
+        """Validate and store the options of `new`, and separately the power passwords in `given`."""
+        server_type = self._server_types.of(new)
+        if server_type is not None and (old.options, old.server_type) != (new.options, new.server_type):
+            check_options(self._config, server_type, new)
+        hosts.save_declared(change.db, new)
+        has_given_drivers = without_passwords(given).power == new.options.power
+        self._power_passwords.save(change.db, new, given if has_given_drivers else new.options)
+        if is_news or new.options != old.options:
+            message = f"options changed by {by}"
+            change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=new.id))
+        return hosts.get(change.db, new.id)
 
     async def protect(self, host_id: HostId, reason: str, by: str) -> Host:
         """Protect the host against rebuilds, or remove the protection if `reason` is empty.

@@ -1,6 +1,8 @@
-"""Chooses the server type of a host that nobody has registered by hand."""
+"""Chooses the server type of a host, and what follows from a change of it."""
 
 from collections.abc import Sequence
+
+from attrs import evolve
 
 from provd.admin.settings import keys
 from provd.admin.settings.settings import DEFAULT_TYPE, Settings
@@ -9,6 +11,8 @@ from provd.domain.baremetal.hardware import Link, management_link
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Host, Mac
 from provd.domain.lifecycle import State
+from provd.domain.provisioning.declared_options import without_system
+from provd.provisioning.hosts.allocator import Allocator
 from provd.store import operations
 from provd.store.database import Db
 
@@ -29,6 +33,32 @@ def awaits_type(db: Db, server_types: ServerTypes, host: Host) -> bool:
     """
     is_unused = host.state is State.READY and operations.last_kind(db, host.id) is None
     return is_unused and is_placeholder(server_types, host.server_type)
+
+
+def with_type(db: Db, server_types: ServerTypes, host: Host, key: str, allocator: Allocator) -> Host:
+    """Return the host with the existing server type `key`, and with an address of its range if it needs one.
+
+    The disks of a RAID replace the single system disk of a host that awaits its type.
+    """
+    old = server_types.of(host)
+    new = server_types.current[key]
+    if new.has_raid and len(host.options.disks or ()) == 1 and awaits_type(db, server_types, host):
+        host = without_system(host)
+    host = allocator.readdressed(host, old.addresses if old is not None else None, new.addresses)
+    return evolve(host, server_type=key)
+
+
+def range_notes(server_types: ServerTypes, host: Host) -> list[str]:
+    """Return a sentence if the host keeps an address outside the range of its server type."""
+    server_type = server_types.of(host)
+    pool = server_type.addresses if server_type is not None else None
+    ip = host.options.address.cidr.ip if host.options.address is not None else host.ip
+    if pool is None or ip is None or ip in pool or host.options.dhcp:
+        return []
+    return [
+        f"{host.hostname} keeps {ip}, which is outside the range of the server type {host.server_type} "
+        f"({pool.first.ip} to {pool.last}). To change that, give the host another address."
+    ]
 
 
 def default_server_type(server_types: ServerTypes) -> str | None:

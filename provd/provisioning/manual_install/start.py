@@ -148,9 +148,9 @@ class SystemAdder:
         if any(other.hostname == host.hostname and other.id != host_id for other in hosts.everyone(db)):
             raise _name_is_taken(host.hostname)
         if host_id == UNREGISTERED:
-            options = HostOptions(address=host.options.address)
+            learned = HostOptions(address=host.options.address)
             new = HostDefinition(
-                mac=host.mac, server_type=host.server_type, hostname=host.hostname, options=options
+                mac=host.mac, server_type=host.server_type, hostname=host.hostname, learned=learned
             )
             host_id = self.registry.add(change, new, by, Allocator(db)).id
         hosts.rename(db, host_id, host.hostname)

@@ -63,6 +63,7 @@ def _record(context: Context, system: ManualInstall, change: Change) -> None:
     host_id = context.host_id
     host = system.given_to(hosts.get(db, host_id))
     hosts.set_options(db, host_id, host.options)
+    hosts.learn_installed(db, host_id)
     hosts.set_layout(db, host_id, host.layout)
     hosts.set_found(db, host_id, system.ip, system.hardware.memory_mib)
     hosts.set_host_keys(db, host_id, system.host_keys)

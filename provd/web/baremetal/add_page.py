@@ -6,6 +6,7 @@ from provd.domain.checks import Result
 from provd.domain.provisioning.products import Product
 from provd.domain.text.wording import counted
 from provd.parts import Parts
+from provd.provisioning.hosts.server_type import is_placeholder
 from provd.store import hosts
 from provd.web.admin.first_steps import FirstStep, guide_context, guided_checks, postponed_checks
 from provd.web.admin.readiness import readiness_view
@@ -44,6 +45,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             lead = "provd is not ready to install a machine yet"
         else:
             lead = certain_cause or "Boot the new machine from the network, and it appears here"
+        types = [server_type_view(kind) for kind in parts.server_types.current.values()]
         return page.draw(
             lead=lead,
             guide=guide,
@@ -59,7 +61,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             deaf=certain_cause,
             doctor=parts.admin.doctor,
             subnet=parts.config.pxe.subnet,
-            types=[server_type_view(kind) for kind in parts.server_types.current.values()],
+            types=types,
+            new_types=[kind for kind in types if not is_placeholder(parts.server_types, kind["key"])],
             products=tuple(Product),
         )
 

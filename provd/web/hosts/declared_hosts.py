@@ -43,6 +43,8 @@ class PlanView(TypedDict):
     changes: Sequence[HostChangeView]
     unlisted: Sequence[str]
     """Registered hosts that are not in the file. They stay as they are."""
+    notes: Sequence[str]
+    """Where a host differs from what the file suggests, and stays so."""
 
 
 Inventory = Mapping[str, object]
@@ -51,7 +53,7 @@ Inventory = Mapping[str, object]
 def blueprint(parts: Parts) -> Blueprint:
     """Return the API routes that export and apply the definitions of all hosts, and export them for tools."""
     api = Blueprint("declared_hosts", __name__, url_prefix="/api/hosts")
-    declared = DeclaredHosts(parts.provisioning.registry, parts.app_state)
+    declared = DeclaredHosts(parts.provisioning.registry, parts.server_types, parts.app_state)
 
     @api.get("/export")
     @endpoint
@@ -75,7 +77,8 @@ def blueprint(parts: Parts) -> Blueprint:
         """Register and change hosts as defined in a file.
 
         A MAC address identifies a host. All changes are made, or none. This never starts a rebuild and never
-        removes a host. Hosts without a `serial` or `protected` in the file keep their own.
+        removes a host. Hosts without a `serial` or `protected` in the file keep their own, and all keep
+        what provd has learned, such as their address and system disks, unless the file names others.
         """
         if dry_run:
             return plan_view(await declared.plan(body.hosts, g.actor))
@@ -106,6 +109,7 @@ def plan_view(plan: HostsPlan) -> PlanView:
         "plan": plan.id,
         "changes": [_change_view(change) for change in plan.changes],
         "unlisted": plan.unlisted,
+        "notes": plan.notes,
     }
 
 

@@ -11,6 +11,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.errors import NotFound
 from provd.domain.hosts import Host, HostId, Mac, OperationId, StaticAddress
 from provd.domain.operations import Operation, Outcome
+from provd.domain.provisioning.plan_rows import PlanRowView, plan_rows
 from provd.domain.provisioning.root_system import RootSystem, choices
 from provd.parts import Parts
 from provd.provisioning.add.start import InstallRequest
@@ -49,6 +50,9 @@ class SystemProposalView(TypedDict):
     """The keys of blank disks. Empty: you have to choose."""
     reason: str
     """What the other nodes use. Empty: the proposal is the configured file system."""
+    note: str
+    """Why the disks of the host or its server type are not proposed."""
+    plan: Sequence[PlanRowView]
 
 
 class NetworkProposalView(TypedDict):
@@ -60,6 +64,8 @@ class NetworkProposalView(TypedDict):
 class InstallCheckView(TypedDict):
     system: RootSystemView | None
     """None: a check says what is wrong with the request."""
+    plan: Sequence[PlanRowView]
+    """The values of the installation, each with its source."""
     checks: Sequence[PreflightCheckView]
     """Those that are not OK. `subnet` is about an address outside the network of the inspection."""
     untested: Sequence[Untested]
@@ -130,14 +136,15 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         host_id: HostId,
         body: InstallRequest,
         *,
-        dry_run: Annotated[bool, "Only show the file system and the warnings."] = False,
+        dry_run: Annotated[bool, "Only show the plan and the warnings."] = False,
     ) -> Accepted[OperationView] | InstallCheckView:
         """Confirm the inspected machine, erase the selected disks, and install it."""
         if dry_run:
             checked = await parts.provisioning.machine_adder.check(host_id, body)
             network = checked.network
             return {
-                "system": _system_view(checked.system) if checked.system is not None else None,
+                "system": _system_view(RootSystem.of(checked.plan)) if checked.plan is not None else None,
+                "plan": plan_rows(checked.plan) if checked.plan is not None else [],
                 "checks": [preflight_check_view(check) for check in checked.checks],
                 "untested": untested_parts(checked.checks),
                 "network": {"like": network.node, "message": network.message} if network else None,
@@ -182,26 +189,34 @@ def _has_booted(parts: Parts, host: Host, operation: Operation) -> bool:
 
 def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: Inspection) -> InspectionView:
     """Return what the inspection has found on a machine, with the proposed file system and disks."""
-    configured = parts.provisioning.machine_adder.configured_system(host)
-    proposal = parts.provisioning.machine_adder.proposal(host, inspection)
-    proposed = inspection.candidates(configured.count)
+    adder = parts.provisioning.machine_adder
+    configured = adder.draft(host, inspection, follows_nodes=False).proposal
+    draft = adder.draft(host, inspection, follows_nodes=True)
+    proposal = draft.proposal
+    assert configured is not None
+    assert proposal is not None
+    proposed = configured.disks or (
+        () if configured.obstacle else inspection.candidates(configured.system.count)
+    )
     return {
         "operation_id": operation.id,
         "outcome": operation.outcome,
         "hostname": host.hostname,
         "machine": inspection.machine.described if inspection.machine is not None else "",
         "memory_mib": inspection.memory_mib,
-        "address": _address_view(host.options.address or inspection.lease),
-        "count": configured.count,
+        "address": _address_view(draft.plan.address),
+        "count": configured.system.count,
         "disks": [
             inspected_disk_view(disk, inspection.key(disk), selected=disk in proposed)
             for disk in inspection.disks
         ],
-        "systems": [_system_view(system) for system in choices(configured, inspection)],
+        "systems": [_system_view(system) for system in choices(configured.system, inspection)],
         "proposal": {
             "system": _system_view(proposal.system),
-            "disks": [inspection.key(disk) for disk in proposal.disks],
+            "disks": draft.plan.disks,
             "reason": proposal.reason,
+            "note": draft.note,
+            "plan": plan_rows(draft.plan),
         },
         "can_create_cluster": _can_create_cluster(parts, host),
     }

@@ -20,11 +20,13 @@ from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation
+from provd.domain.provisioning.plan_rows import PlanRowView
 from provd.domain.provisioning.restore import Restore
 from provd.domain.recovery.forecast.expendable import Mark
 from provd.host_os.restore import network
 from provd.parts import Parts
 from provd.provisioning.manual_install.sheet.offer import blocks_pxe_boot
+from provd.provisioning.preflight.plan_rows import rebuild_rows
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.preflight.view import (
     ForecastView,
@@ -136,6 +138,8 @@ class ReplacementView(TypedDict):
     """It comes back without a cluster."""
     needs_lower_votes: bool
     untested: Sequence[Untested]
+    plan: Sequence[PlanRowView]
+    """The values of the installation, each with its source. provd chooses the disks on the machine."""
     steps: Sequence[str]
 
 
@@ -182,6 +186,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
         "standalone": facts.last_node is not None and not facts.last_node.revival.cluster,
         "needs_lower_votes": facts.cluster is not None and bool(votes_to_lower(facts.cluster, facts.name)),
         "untested": untested_parts(report.checks),
+        "plan": [row for row in rebuild_rows(facts.newcomer) if not row["label"].startswith("Disk")],
         "steps": [row.title for row in plan],
     }
 

@@ -1,6 +1,7 @@
 """File system, mirror, address and consent on the page Add to cluster."""
 
 import re
+from functools import partial
 
 from playwright.sync_api import expect
 
@@ -8,7 +9,7 @@ from support.browser.appearance import Screenshots
 from support.browser.contexts import Visit
 from support.browser.homelab import Homelab, open_homelab
 from support.browser.pages import open_page
-from support.daemon.new_machine import inspect_beside_a_mirror, inspect_beside_a_qdevice, wipes
+from support.daemon.new_machine import add_type, inspect_beside_a_mirror, inspect_beside_a_qdevice, wipes
 
 
 def test_installs_a_mirror_on_the_disks_that_it_names(
@@ -57,6 +58,23 @@ def test_installs_a_mirror_on_the_disks_that_it_names(
     page.wait_for_url("**/ops/*")
     lab.do(lab.world.until, host, "installed", "first_boot", "joining", "ready")
     assert wipes(machine) == [1, 1, 0, 0]
+
+
+def test_the_server_type_decides_the_form(lab: Homelab, visit: Visit, screenshots: Screenshots) -> None:
+    _, host = lab.do(inspect_beside_a_mirror, lab.world)
+    lab.do(partial(add_type, lab.world, "any", boot_disk="S6B0NX0", filesystem="zfs", raid="raid1"))
+    page = visit(lab, motion="reduce")
+    open_page(page, f"/hosts/{host['id']}/add")
+    expect(page.get_by_label("File system")).to_have_value("ZFS mirror on 2 disks")
+    expect(page.locator("#add-disks input:checked")).to_have_count(0)
+    expect(page.locator("#add-disks-note")).to_contain_text("S6B0NX0 (server type any), but")
+    screenshots.observe(page, "add: the disk of the type has data")
+
+    page.get_by_label("S6B0NX1").check()
+    page.get_by_label("S6B0NX2").check()
+    expect(page.locator("#add-plan")).to_contain_text("ZFS mirror on 2 disks · server type any")
+    expect(page.locator("#add-plan")).to_contain_text("S6B0NX1, S6B0NX2 · your choice")
+    screenshots.observe(page, "add: the plan")
 
 
 def test_asks_for_consent_only_to_what_is_untested_here(tmp_path, visit, browser_errors):

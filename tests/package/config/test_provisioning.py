@@ -280,7 +280,7 @@ def test_pxe_needs_its_section(problems: Callable[..., list[str]]) -> None:
 @pytest.mark.parametrize(
     ("content", "said"),
     [
-        ("", "1: must have a mapping"),
+        ("a\n", "1: must have a mapping"),
         ("- a\n", "1: must have a mapping"),
         ("a: 1\n---\nb: 2\n", "2: but found another document"),
         ("a: 1\nb: *x\n", "2: has an alias of no complete value"),

@@ -135,7 +135,7 @@ def test_an_invalid_change_keeps_the_old_types(file: Path) -> None:
 
 def test_the_first_load_needs_a_valid_file(file: Path) -> None:
     """There are no previous types to keep."""
-    file.write_text("")
+    file.write_text("server_types: [")
     with pytest.raises(ConfigError):
         ServerTypes(file)
 

@@ -50,7 +50,7 @@ def inspected(names: str) -> Inspection:
 def test_follows_the_nodes_with_blank_disks_only(
     nodes: list[Layout], has: str, label: str, proposed: str
 ) -> None:
-    proposal = propose(XFS, nodes, inspected(has))
+    proposal = propose(XFS, (), nodes, inspected(has))
     assert proposal.system.label == label
     assert tuple(proposal.disks) == tuple(inspected(proposed).disks)
 
@@ -58,7 +58,7 @@ def test_follows_the_nodes_with_blank_disks_only(
 def test_a_configured_mirror_gets_matching_disks_if_there_are_any() -> None:
     mirror = RootSystem.mirrored("zfs")
     for has, proposed in (("small a b", "a b"), ("a hdd hdd", "hdd hdd"), ("a hdd", "a hdd"), ("a data", "")):
-        assert tuple(propose(mirror, [], inspected(has)).disks) == inspected(proposed).disks
+        assert tuple(propose(mirror, (), [], inspected(has)).disks) == inspected(proposed).disks
 
 
 def test_offers_a_mirror_only_with_two_disks_and_always_the_configured_system() -> None:

@@ -1,7 +1,10 @@
 """Everything that a release has stored is there after an update."""
 
 import io
+import json
+import sqlite3
 import tarfile
+from contextlib import closing
 from datetime import timedelta
 from unittest.mock import ANY
 
@@ -59,6 +62,35 @@ async def test_all_data_is_there(world, release):
         assert (await world.client.get(page)).status_code == 200, page
     verified = await provd("image", "verify", IMAGE, config=world.lab.configuration)
     assert verified.status == 0, verified.err
+
+
+@each_release
+async def test_the_first_apply_keeps_addresses_and_disks(world, release):
+    """Some records have no such options, so one host gets them as its release stored them."""
+    write_state(world, release, load(release / "data.yaml"))
+    machine = {
+        "address": {"cidr": "192.0.2.21/24", "gateway": "192.0.2.1", "dns": "192.0.2.1"},
+        "filesystem": "zfs",
+        "raid": "raid1",
+        "disks": ["SERIAL1", "SERIAL2"],
+    }
+    with closing(sqlite3.connect(world.database)) as db, db:
+        db.execute("UPDATE hosts SET options = json_patch(options, ?) WHERE id = 1", (json.dumps(machine),))
+    await world.start()
+    before = (await world.call("GET", "/api/hosts"))["hosts"]
+    assert any(machine.items() <= host["options"].items() for host in before)
+    for left_out in ((), machine):
+        file = [
+            {
+                "mac": host["mac"],
+                "server_type": host["server_type"],
+                "options": {key: value for key, value in host["options"].items() if key not in left_out},
+            }
+            for host in before
+        ]
+        assert (await world.call("POST", "/api/hosts/apply", {"hosts": file}))["changes"] == []
+    after = (await world.call("GET", "/api/hosts"))["hosts"]
+    assert [host["options"] for host in after] == [host["options"] for host in before]
 
 
 @pytest.mark.parametrize(

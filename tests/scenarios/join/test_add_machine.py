@@ -11,8 +11,15 @@ from attrs import evolve
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.machine.hardware import Disk
 from provd.domain.provisioning.local_storage import LOCAL_STORAGES
+from scenarios.cluster.clusters import cluster_with
 from support.daemon.command import provd
-from support.daemon.new_machine import inspect, inspect_beside_a_mirror, inspect_beside_a_qdevice, wipes
+from support.daemon.new_machine import (
+    add_type,
+    inspect,
+    inspect_beside_a_mirror,
+    inspect_beside_a_qdevice,
+    wipes,
+)
 from support.daemon.world import Json, World, node_ip, open_world
 
 MIRROR = {"filesystem": "zfs", "raid": "raid1"}
@@ -106,6 +113,50 @@ async def test_a_configured_file_system_comes_before_that_of_the_nodes(world: Wo
     proposal = (await world.call("GET", f"/api/hosts/{host['id']}/inspection"))["proposal"]
     assert proposal["system"]["label"] == "xfs on one disk"
     assert proposal["disks"] == ["S6B0NX1"]
+
+
+async def test_the_type_decides_and_the_same_file_changes_nothing(tmp_path) -> None:
+    """From the export, through the installation and a rebuild, to the apply."""
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, _):
+        disks = [
+            Disk(name=name, size=1 << 40, serial=f"DISK{name}", model="Lab SSD")
+            for name in ("nvme0n1", "sda")
+        ]
+        machine = world.machine(4, disks=tuple(disks))
+        host = await inspect(world, machine, server_type=await add_type(world, "sata", boot_disk="/dev/sda"))
+
+        async def run(*words: str) -> str:
+            ended = await provd(*words, config=world.lab.configuration)
+            assert ended.status == 0, ended
+            return " ".join((ended.out + ended.err).split())
+
+        file = str(tmp_path / "hosts.yaml")
+        await run("export", file)
+        said = await run("host", "install", "new", "--yes", "--wait")
+        assert "server type sata: disk DISKsda" in said
+        assert f"inspection: address {machine.ip}/24" in said
+        assert (machine.wipes("nvme0n1"), machine.wipes("sda")) == (0, 1)
+        options = (await world.host(host))["options"]
+        assert set(options) == {"address", "disks"}
+
+        assert "All hosts are as defined" in await run("apply", file)
+        said = await run("host", "rebuild", "new", "--yes", "--wait")
+        assert f"learned by provd: address {machine.ip}/24; disk DISKsda" in said
+        assert "All hosts are as defined" in await run("apply", file, "--dry-run")
+        assert (await world.host(host))["options"] == options
+
+
+async def test_a_node_keeps_its_lease_unless_the_owner_asks_for_dhcp(tmp_path) -> None:
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
+        path = f"/api/hosts/{host['id']}"
+
+        async def address() -> tuple[str, str]:
+            row = (await world.call("POST", f"{path}/rebuild?dry_run=true", {}))["plan"][0]
+            return row["value"], row["source"]
+
+        assert await address() == (f"{machine.ip}/24", "as installed")
+        await world.call("POST", f"{path}/edit", {"dhcp": True})
+        assert await address() == ("from DHCP", "host option")
 
 
 async def test_a_fourth_node_beside_a_qdevice_needs_consent(tmp_path) -> None:
@@ -215,7 +266,7 @@ async def test_the_advice_leads_a_small_machine_with_an_emmc_to_its_installation
     await world.start()
     emmc = Disk(name="mmcblk0", size=64 << 30, serial="0x1234", model="eMMC")
     machine = world.machine(2, disks=(emmc,))
-    host = await inspect(world, machine)
+    host = await inspect(world, machine, server_type=await add_type(world, "any"))
 
     async def run(command: str) -> tuple[int, str]:
         ended = await provd(*command.split(), config=world.lab.configuration)

@@ -26,6 +26,7 @@ async def test_one_of_two_nodes_moves_to_another_machine(tmp_path):
             state.ha_resources.append(HaResource(sid="vm:100", node="pve2"))
         await world.call("DELETE", f"{path}/move", expect=409)
         [move] = commands((await dry_run(world, f"{path}/replace"))[1]["old system"])
+        file = await world.call("GET", "/api/hosts/export")
         await follow(world, *move, "-y", "--wait")
 
         assert world.node_states() == {"pve1": True, "pve2": False}
@@ -56,3 +57,6 @@ async def test_one_of_two_nodes_moves_to_another_machine(tmp_path):
         assert running(world) == {100, 101}
         assert old.wipes() == 0
         assert (await world.call("GET", f"{path}/leftovers"))["leftovers"] == []
+        applied = await world.call("POST", "/api/hosts/apply", file)
+        assert (applied["changes"], applied["unlisted"]) == ([], [])
+        assert f"pve2 has moved to the machine {new.mac}" in applied["notes"][0]

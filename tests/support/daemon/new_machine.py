@@ -26,7 +26,14 @@ async def inspect_beside_a_mirror(world: World) -> tuple[Machine, Json]:
     )
     machine = world.machine(2, disks=(*equal, evolve(last, size=2 << 40)))
     write_data(machine, SLOTS[0], Kind.ZFS, "<b>tank</b>")
-    return machine, await inspect(world, machine)
+    return machine, await inspect(world, machine, server_type=await add_type(world, "any"))
+
+
+async def add_type(world: World, key: str, **more: object) -> str:
+    """Stores a server type that leaves the choice of the disk to provd, and returns its key."""
+    values = {"display_name": key, "boot_disk": "system disk", "hostname_prefix": key, **more}
+    await world.call("PATCH", "/api/settings", {"settings": {f"server_types.{key}": values}})
+    return key
 
 
 async def inspect_beside_a_qdevice(world: World) -> tuple[Machine, Json]:
@@ -37,8 +44,8 @@ async def inspect_beside_a_qdevice(world: World) -> tuple[Machine, Json]:
     return machine, await inspect(world, machine)
 
 
-async def inspect(world: World, machine: Machine) -> Json:
-    host = await world.register(machine, hostname="new")
+async def inspect(world: World, machine: Machine, **more: object) -> Json:
+    host = await world.register(machine, hostname="new", **more)
     inspection = await world.call("POST", f"/api/hosts/{host['id']}/inspect", expect=202)
     world.power_on(machine)
     assert (await world.until_over(inspection))["outcome"] == "done"

@@ -74,7 +74,7 @@ WRONG = [
     ({"server_types.x y": TYPE}, "server_types.x y"),
     ({"server_types.x": {**TYPE, "profile": {"script": "../x"}}}, "server_types.x.profile.script"),
     (
-        {"server_types.x": {**TYPE, "raid": "raid1", "disks": [TYPE["boot_disk"]]}},
+        {"server_types.x": {**TYPE, "filesystem": "zfs", "raid": "raid1", "disks": [TYPE["boot_disk"]]}},
         "server_types.x.disks",
     ),
     ({"credentials.cluster_token_file": "token"}, "credentials.cluster_token_file"),

@@ -15,7 +15,7 @@ class RecordingClient(Client):
 
     def post(self, path, body=None, **query):
         self.sent = (path, body)
-        return {"hostname": "nuc1"}
+        return {"hostname": "nuc1", "notes": []}
 
 
 @pytest.mark.parametrize(
@@ -24,6 +24,7 @@ class RecordingClient(Client):
         ("--name a --type b", {"hostname": "a", "server_type": "b"}),
         ("--address 192.0.2.9/24", {"address": ADDRESS | {"cidr": "192.0.2.9/24"}}),
         ("--address DHCP --disk default", {"dhcp": True, "disks": []}),
+        ("--dhcp", {"dhcp": True}),
         ("--disk S1 --disk S2", {"disks": ["S1", "S2"]}),
     ],
 )

@@ -85,7 +85,6 @@ async def test_values_arrive_as_typed(apply):
     - {{driver: ipmi, address: 192.0.2.31, port: '624', username: 1.10, password: 123456, bios: yes}}
     - {{driver: fence, agent: fence_apc, plug: 3}}
 """)
-    del host["options"]["address"]
     assert host["serial"] == "20240917331"
     assert host["protected"] == "yes"
     assert host["options"] == {
@@ -113,7 +112,9 @@ async def test_names_and_addresses_further_down_are_not_given_away(apply):
   hostname: NUC1
   options: {{address: {{cidr: 10.0.0.10/16, gateway: 10.0.0.1, dns: 10.0.0.1}}}}
 """)
-    assert [(host["hostname"], host["options"]["address"]["cidr"]) for host in found] == [
+    assert [
+        (host["hostname"], (host.get("options") or host["learned"])["address"]["cidr"]) for host in found
+    ] == [
         ("nuc1", "10.0.0.10/16"),
         ("nuc2", "10.0.0.11/16"),
     ]

@@ -9,6 +9,7 @@ from attrs import evolve
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Discovery, Host, HostOptions, LocalBoot, Mac
 from provd.parts import Parts
+from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import activity
 from provd.wiring import open_parts
@@ -74,6 +75,8 @@ async def test_new_hosts_get_static_addresses(parts: Parts) -> None:
     options = HostOptions(mailto="me@example.org")
     definition = HostDefinition(mac=registered[1].mac, server_type="rack", options=options)
     changed = await parts.app_state.change(
-        lambda change: parts.provisioning.registry.update(change, registered[1], definition, "a test")
+        lambda change: parts.provisioning.registry.update(
+            change, registered[1], definition, "a test", Allocator(change.db)
+        )
     )
     assert changed.options == evolve(options, address=addresses[1])

@@ -1,11 +1,17 @@
 """Hosts that are defined in a file: export, plan, apply; and the inventory for Ansible."""
 
+import json
 from typing import Any
+from unittest.mock import ANY
+
+import pytest
 
 from package.web.page_lab import get, host_in, register
+from provd.domain.hosts import HostId
 from provd.domain.lifecycle import State
 from provd.parts import Parts
 from provd.store import hosts, operations
+from provd.store.host_options import options_from_json
 from provd.web.app import create_app
 
 FULL = {
@@ -111,3 +117,119 @@ async def test_ansible_inventory_groups_hosts(parts: Parts) -> None:
     inventory = await (await get(parts, "/api/hosts/ansible-inventory")).get_json()
     assert inventory["_meta"]["hostvars"]["pve1"]["ansible_host"] == "192.0.2.21"
     assert inventory["server_type_mirror"] == inventory["state_registered"] == {"hosts": ["pve1"]}
+
+
+# --- what provd has learned ---
+
+BARE = {"hostname": "pve1", "mac": "52:54:00:00:00:01", "server_type": "compute"}
+OTHER_ADDRESS = {"cidr": "192.0.2.99/24", "gateway": "192.0.2.1", "dns": "192.0.2.1"}
+LEARNED = {name: FULL["options"][name] for name in ("address", "filesystem", "raid", "disks")}
+
+
+async def options(parts: Parts) -> dict[str, Any]:
+    found: dict[str, Any] = (await (await get(parts, "/api/hosts/1")).get_json())["options"]
+    return found
+
+
+async def learn(parts: Parts, **values: object) -> None:
+    """Change the options of the first host as an operation does."""
+    changed = options_from_json(json.dumps(await options(parts) | values))
+    await parts.store.write(lambda db: hosts.set_options(db, HostId(1), changed))
+
+
+async def send(parts: Parts, method: str, path: str, body: object) -> dict[str, Any]:
+    response = await create_app(parts).test_client().open(f"/api/hosts/1{path}", method=method, json=body)
+    assert response.status_code == 200, await response.get_data(as_text=True)
+    found: dict[str, Any] = await response.get_json()
+    return found
+
+
+async def test_learned_options_outlast_files_and_patches(parts: Parts) -> None:
+    await apply(parts, BARE)
+    learned = LEARNED | {"profile": {"ntp": ["ntp.example"]}, "power": [{"driver": "wake-on-lan"}]}
+    await learn(parts, **learned)
+    assert (await apply(parts, BARE))["changes"] == []
+    await send(parts, "PATCH", "", {"options": await options(parts)})
+    assert await export(parts) == [BARE | {"learned": learned}]
+
+    [change] = (await apply(parts, BARE | {"options": {"profile": {"microcode": True}}}))["changes"]
+    assert [field["name"] for field in change["fields"]] == ["options.profile.microcode"]
+    await send(parts, "PATCH", "", {"options": {}})
+    assert await options(parts) == LEARNED
+
+
+async def test_an_export_does_not_undo_a_later_move(parts: Parts) -> None:
+    """Whether provd had learned the old disk, or the owner had named it."""
+    await apply(parts, BARE)
+    await learn(parts, disks=["OLD1"])
+    [exported] = await export(parts)
+    await learn(parts, disks=["NEW1"])
+    assert await apply(parts, exported) == {"plan": ANY, "changes": [], "unlisted": [], "notes": []}
+
+    named = BARE | {"options": {"disks": ["NEW1"]}}
+    assert (await apply(parts, named))["changes"] == []
+    await learn(parts, disks=["NEW2"])
+    plan = await apply(parts, named)
+    assert plan["changes"] == []
+    assert "pve1 keeps the option `disks`" in plan["notes"][0]
+    assert await export(parts) == [BARE | {"options": {"disks": ["NEW2"]}}]
+    await send(parts, "POST", "/edit", {"disks": ["NEW1"]})
+    assert await options(parts) == {"disks": ["NEW1"]}
+
+
+@pytest.mark.parametrize(
+    ("named", "gone"),
+    [
+        ({"address": OTHER_ADDRESS}, ()),
+        ({"dhcp": True}, ("address",)),
+        ({"disks": ["NEW1", "NEW2"]}, ()),
+        ({"disks": ["NEW1"], "filesystem": "ext4"}, ("raid",)),
+    ],
+)
+async def test_the_owner_beats_provd_until_the_file_is_reverted(
+    parts: Parts, named: dict[str, object], gone: tuple[str, ...]
+) -> None:
+    await apply(parts, BARE)
+    await learn(parts, **LEARNED)
+    await apply(parts, BARE | {"options": named})
+    assert await options(parts) == {name: LEARNED[name] for name in LEARNED if name not in gone} | named
+    await apply(parts, BARE)
+    assert await options(parts) == LEARNED
+
+
+async def test_only_what_was_installed_outlasts_its_declaration(parts: Parts) -> None:
+    named = BARE | {"options": LEARNED}
+    await apply(parts, named)
+    await apply(parts, BARE)
+    assert await options(parts) == {}
+    await apply(parts, named)
+    await parts.store.write(lambda db: hosts.learn_installed(db, HostId(1)))
+    assert (await apply(parts, BARE))["changes"] == []
+    await send(parts, "POST", "/edit", {"disks": []})
+    assert await options(parts) == {"address": LEARNED["address"]}
+
+
+async def test_another_provd_learns_from_the_export(parts: Parts) -> None:
+    definition = BARE | {"options": {"timezone": "UTC"}, "learned": LEARNED}
+    await apply(parts, definition)
+    assert await export(parts) == [definition]
+
+
+async def test_dhcp_and_an_address_exclude_each_other(parts: Parts) -> None:
+    await apply(parts, BARE | {"options": {"dhcp": True, "address": OTHER_ADDRESS}}, status=422)
+
+
+async def test_another_type_gives_its_range_or_says_why_not(parts: Parts) -> None:
+    pool = {"first": "192.0.2.51/24", "last": "192.0.2.59", "gateway": "192.0.2.1", "dns": "192.0.2.1"}
+    values = {"display_name": "Rack", "boot_disk": "/dev/sda", "hostname_prefix": "r", "addresses": pool}
+    await parts.admin.settings.change({"server_types.rack": values}, by="a test")
+    await apply(parts, BARE)
+    edited = await send(parts, "POST", "/edit", {"server_type": "rack"})
+    assert (edited["options"]["address"]["cidr"], edited["notes"]) == ("192.0.2.51/24", [])
+    await apply(parts, BARE)
+    assert await options(parts) == {}
+
+    await learn(parts, address=OTHER_ADDRESS)
+    [note] = (await apply(parts, BARE | {"server_type": "rack"}, query="dry_run=true"))["notes"]
+    assert "pve1 keeps 192.0.2.99, which is outside the range of the server type rack" in note
+    assert (await send(parts, "POST", "/edit", {"server_type": "rack"}))["notes"] == [note]
