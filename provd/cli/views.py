@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from provd.cluster.monitor import MemberView as MemberView
     from provd.domain.checks import CheckView as CheckView
+    from provd.domain.provisioning.plan_rows import PlanRowView as PlanRowView
     from provd.provisioning.manual_install.sheet.sheet import InstallerSheet as InstallerSheet
     from provd.provisioning.preflight.view import PreflightCheckView as PreflightCheckView
     from provd.provisioning.preflight.view import PreflightView as PreflightView
@@ -62,6 +63,7 @@ if TYPE_CHECKING:
     from provd.web.hosts.checked_hosts import CheckedHosts as CheckedHosts
     from provd.web.hosts.declared_hosts import HostChangeView as HostChangeView
     from provd.web.hosts.declared_hosts import PlanView as PlanView
+    from provd.web.hosts.edit import EditedHostView as EditedHostView
     from provd.web.hosts.host_views import DelayView as DelayView
     from provd.web.hosts.inventory import InventoryRequestsView as InventoryRequestsView
     from provd.web.hosts.machine_questions import MachineView as MachineView

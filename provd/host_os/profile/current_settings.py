@@ -106,7 +106,7 @@ async def read_current_settings(run: Run, options: HostOptions) -> Present:
     servers = profile.dns or (static.dns,)
     address = StaticAddress(cidr=management.address, gateway=management.gateway, dns=servers[0])
     return Present(
-        options=evolve(options, address=address, profile=profile),
+        options=evolve(options, address=address, dhcp=False, profile=profile),
         problems=problems,
         management_ports=restored.management_ports(system),
     )

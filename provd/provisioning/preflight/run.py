@@ -42,6 +42,7 @@ from provd.provisioning.preflight.checks import (
     replication,
     restore,
     secure_boot,
+    server_type,
     storage,
     way_back,
     workload,
@@ -75,6 +76,7 @@ CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (
     workload.backups,
     restore.settings,
     restore.script,
+    server_type.passthrough,
     workload.rules,
     # Can provd change the cluster?
     cluster.reached,

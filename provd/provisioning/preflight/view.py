@@ -16,10 +16,12 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
 from provd.domain.failures import NoPlan
 from provd.domain.hosts import HostId
+from provd.domain.provisioning.plan_rows import PlanRowView
 from provd.domain.provisioning.restore import Restore, describe_root_password
 from provd.host_os.restore.preview import PreviewItem, RestorePreview
 from provd.provisioning.preflight.checks.restore import rebuild_forecast
 from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.plan_rows import rebuild_rows
 from provd.provisioning.preflight.run import PreflightReport
 from provd.store.database import timestamp
 
@@ -122,6 +124,8 @@ class PreflightView(TypedDict):
     accept_untested: Sequence[Untested]
     forecast: ForecastView | None
     """What becomes of the old system, if there is one."""
+    plan: Sequence[PlanRowView]
+    """The values of the installation, each with its source."""
     steps: Sequence[str]
     """What the operation would do, in order. Empty in a check of several hosts."""
     checks: Sequence[PreflightCheckView]
@@ -170,6 +174,7 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
         "drain": facts.choices.drain,
         "can_drain": facts.credentials.ssh_key and facts.cluster_node is not None,
         "restart_guests": facts.choices.restart_guests,
+        "plan": rebuild_rows(facts),
         "steps": steps,
         "restore": facts.restoration.restore,
         "root_password": root_password_view(facts),

@@ -193,20 +193,13 @@ def _unread(name: str, facts: RebuildFacts) -> Check:
 def kept_address(facts: RebuildFacts) -> StaticAddress | None:
     """Return the static address that a rebuild saves as the host's option `address`, or None.
 
-    That is a newer one, or that of a node that was set up by hand, if the installer can set it up again.
+    That is a newer one, or the node's present one, if the installer can set it up again.
     """
     if facts.addressing.address_choice.sources:
         return facts.addressing.address_choice.address
     address = facts.install_facts.address
     first = facts.first_network
-    has_tag = first is not None and first.tag is not None  # The installer's lease is from another VLAN.
-    has_same_lease = not has_tag and facts.management_mac == facts.host.mac
-    if (
-        address is None
-        or isinstance(facts.plan, NoPlan)
-        or facts.plan.address
-        or (address.cidr.ip == _installed_ip(facts) and has_same_lease)
-    ):
+    if address is None or isinstance(facts.plan, NoPlan) or facts.plan.address or facts.host.options.dhcp:
         return None
     if first is None and not _has_management_port(facts):
         return None
@@ -255,11 +248,14 @@ def chosen_address(facts: RebuildFacts) -> Check | None:
         return blocked("address", message, advice=advice)
     if choice.is_wish:
         message = f"{facts.name} moves to {choice.address.cidr}, as you have set it ({values})."
-        return warning("address", message, advice=f"To keep the former one, run `{edit} --dhcp`.")
+        former = choice.sources[0][1]
+        assert isinstance(former, StaticAddress)
+        back = f"{edit} --address {former.cidr} --gateway {former.gateway} --dns {former.dns}"
+        return warning("address", message, advice=f"To keep the former one, run `{back}`.")
     return warning(
         "address",
         f"The address of {facts.name} has changed ({values}). It gets the newest, {choice.address.cidr}.",
-        advice="To choose one yourself, remove its option `address`, and set it again.",
+        advice=f"To choose one yourself, run `{edit} --dhcp`, and then set its address.",
     )
 
 
@@ -283,6 +279,8 @@ def node_address(facts: RebuildFacts) -> Check | None:
         return None
     in_cluster = facts.cluster_node.address if facts.cluster_node.online else None
     present = static.cidr.ip if static else in_cluster
+    if present is not None and facts.host.options.dhcp:
+        return warning("address", f"{facts.name} gives {present} up, and takes the address that DHCP offers.")
     if present is None or present == (wanted.cidr.ip if wanted else _installed_ip(facts)):
         return None
     if wanted is not None:

@@ -134,6 +134,8 @@ def script(facts: RebuildFacts) -> Check | None:
     if not facts.profile.script:
         return None
     if problem := facts.restoration.script_problem:
-        message = f"The script of the profile cannot run: {problem}."
+        is_own = facts.host.options.profile is not None and facts.host.options.profile.script
+        owner = facts.name if is_own else f"the server type {facts.host.server_type}"
+        message = f"The script of {owner} cannot run: {problem}."
         return blocked("script", message, advice="Put it there, or correct `script` in the profile.")
     return ok("script", f"The host runs {facts.profile.script} at the end.")
