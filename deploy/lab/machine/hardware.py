@@ -78,6 +78,23 @@ class Nic:
         }
 
 
+@frozen
+class PciFunction:
+    """A function of a PCI device. `driver` takes it, unless vfio-pci is told to."""
+
+    address: str
+    pci_class: str
+    id: str
+    driver: str = ""
+
+
+HOST_BRIDGE = PciFunction("0000:00:00.0", "060000", "8086:a707")
+GRAPHICS_CARD = (
+    PciFunction("0000:01:00.0", "030000", "10de:2684", "nouveau"),
+    PciFunction("0000:01:00.1", "040300", "10de:22ba", "snd_hda_intel"),
+)
+
+
 @frozen(kw_only=True)
 class Lease:
     """The DHCP lease of the machine. The installer keeps it as a static address."""
@@ -107,6 +124,9 @@ class Hardware:
     uefi: bool = True
     """False: the firmware starts the first of `disks`, if that has a boot loader."""
     secure_boot: bool = False
+    gpus: tuple[PciFunction, ...] = ()
+    iommu: bool = True
+    """Whether the firmware has it on."""
 
     @nics.validator
     def some_nic(self, attribute: object, value: tuple[Nic, ...]) -> None:
@@ -144,7 +164,7 @@ def nuc(mac: str, ip: str) -> Hardware:
 
 
 def gpu_node(mac: str, ip: str) -> Hardware:
-    """A tower with an NVMe boot disk, two SATA data disks and two wired NICs."""
+    """A tower with an NVMe boot disk, two SATA data disks, two wired NICs and a graphics card."""
     small = nuc(mac, ip)
     tail = mac.replace(":", "").upper()[-6:]
     data = (
@@ -166,6 +186,7 @@ def gpu_node(mac: str, ip: str) -> Hardware:
         cores=16,
         threads=32,
         memory=128 << 30,
+        gpus=GRAPHICS_CARD,
     )
 
 

@@ -6,7 +6,7 @@ import shutil
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from deploy.lab.machine.hardware import Hardware
+from deploy.lab.machine.hardware import HOST_BRIDGE, Hardware
 from deploy.lab.machine.root_directory import write_file
 from deploy.lab.runtime import true_time
 
@@ -63,6 +63,32 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
         for number in range(hardware.threads)
     )
     write_file(root / "proc/cpuinfo", "".join(processors))
+    _write_pci(root, hardware)
+
+
+def _write_pci(root: Path, hardware: Hardware) -> None:
+    """The PCI devices with their drivers, and the IOMMU, which Proxmox's kernels turn on by default."""
+    options = "".join(file.read_text() for file in root.glob("etc/modprobe.d/*.conf"))
+    for_vfio = ",".join(re.findall(r"(?m)^options vfio.pci ids=(\S+)", options)).lower().split(",")
+    for function in (HOST_BRIDGE, *hardware.gpus):
+        directory = root / "sys/bus/pci/devices" / function.address
+        vendor, device = function.id.split(":")
+        for name, value in (("class", function.pci_class), ("vendor", vendor), ("device", device)):
+            write_file(directory / name, f"0x{value}\n")
+        driver = "vfio-pci" if function.id in for_vfio else function.driver
+        write_file(
+            directory / "uevent", f"DRIVER={driver}\n" * bool(driver) + f"PCI_ID={function.id.upper()}\n"
+        )
+    write_file(root / "sys/firmware/acpi/tables/FACP", "")
+    if not hardware.iommu:
+        return
+    maker, table, unit = (
+        ("intel", "DMAR", "dmar0") if "Intel" in hardware.cpu_model else ("amd", "IVRS", "ivhd0")
+    )
+    write_file(root / f"sys/firmware/acpi/tables/{table}", "")
+    if {"iommu=off", f"{maker}_iommu=off"}.isdisjoint(_boot_loader_words(root).split()):
+        (root / "sys/class/iommu" / unit).mkdir(parents=True)
+        (root / "sys/kernel/iommu_groups/0").mkdir(parents=True)
 
 
 def write_root_view(root: Path, filesystem: str, raid: str | None, devices: Sequence[str]) -> None:

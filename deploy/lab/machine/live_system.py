@@ -141,6 +141,11 @@ class LiveSystem:
             "firmware": " ".join(self.hardware.bios.values()),
             "processor": self.hardware.cpu_model,
             "memory_mib": (self.hardware.memory * 63 // 64) >> 20,
+            "gpus": "".join(
+                f"{gpu.address}/0x{gpu.pci_class}/0x{gpu.id.replace(':', '/0x')}/ "
+                for gpu in self.hardware.gpus
+            )
+            + "end",
             "disks": [
                 {
                     "device": disk.device,

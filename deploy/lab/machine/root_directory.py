@@ -33,6 +33,8 @@ def build_root(
     machine_id = secrets.token_hex(16)
     for directory in ("etc/ssh", "run", "tmp", "usr/local/bin", "usr/local/sbin", "var/lib/vz", "var/log"):
         (root / directory).mkdir(parents=True)
+    for directory in ("etc/modprobe.d", "etc/modules-load.d"):
+        (root / directory).mkdir()
     (root / "root/.ssh").mkdir(parents=True, mode=0o700)
     for name, text in (_etc(order, machine_id, leaked) | _sources(release)).items():
         write_file(root / name, text)
