@@ -86,7 +86,7 @@ class ProvisioningParts:
             installer_access=installer_access,
             live_images=live_images,
         )
-        inventory = InventoryOutbox(config, core.environ, app_state)
+        inventory = InventoryOutbox(config, core.environ, app_state, proxmox.admin)
         engine.services.add(LastCheck(preflight), disk_wipe, selftest_machines, inventory)
         engine.services.add(OtherNodesReader(proxmox.admin, proxmox.connection))
         rebuilds = RebuildStarter(

@@ -1,11 +1,11 @@
-"""The outbox for the inventory: pending registrations and their next attempt."""
+"""The outbox for the inventory: pending registrations with their next attempt, and delivered ones."""
 
 from datetime import datetime
 
 from attrs import frozen
 
 from provd.domain.hosts import HostId, OperationId
-from provd.store.database import Db, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.rows import from_row
 
 
@@ -23,6 +23,14 @@ class PendingRegistration:
     attempts: int = 0
     next_try_at: datetime
     last_error: str = ""
+
+
+@frozen
+class Delivery:
+    """A registration that the inventory has accepted."""
+
+    hardware_id: str
+    at: datetime
 
 
 def put(db: Db, pending: PendingRegistration) -> None:
@@ -61,6 +69,21 @@ def of_host(db: Db, host_id: HostId) -> PendingRegistration | None:
 def delivered(db: Db, host_id: HostId) -> None:
     """Remove the host's registration from the outbox."""
     db.execute("DELETE FROM registrations WHERE host_id = ?", (host_id,))
+
+
+def record_delivery(db: Db, pending: PendingRegistration, at: datetime) -> None:
+    """Remove a registration from the outbox, and remember that the inventory has accepted it."""
+    delivered(db, pending.host_id)
+    db.execute(
+        "INSERT OR REPLACE INTO inventory_deliveries VALUES (?, ?, ?)",
+        (pending.host_id, pending.hardware_id, timestamp(at)),
+    )
+
+
+def last_delivery(db: Db, host_id: HostId) -> Delivery | None:
+    """Return the host's last accepted registration, or None if provd knows of none."""
+    row = db.execute("SELECT * FROM inventory_deliveries WHERE host_id = ?", (host_id,)).fetchone()
+    return Delivery(row["hardware_id"], parse_timestamp(row["delivered_at"])) if row is not None else None
 
 
 def retry_all(db: Db, at: datetime) -> None:

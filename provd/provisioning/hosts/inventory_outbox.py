@@ -12,6 +12,7 @@ from attrs import field, frozen
 from provd.config.inventory import InfrastructureSection
 from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.identity import Identity
 from provd.domain.errors import Conflict, Invalid, InventoryFailed, Problem
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
@@ -21,6 +22,8 @@ from provd.inventory.replies import EntryId, id_in
 from provd.inventory.requests import Values, hardware_id_of, preview, values_of
 from provd.provisioning.hosts.inventory import Registration, register, unregister
 from provd.provisioning.hosts.inventory_entry import HostEntry, identified, service_of, why_it_stays
+from provd.provisioning.hosts.inventory_identity import hardware_id, read_machine
+from provd.proxmox.admin import ClusterAdmin
 from provd.store import hosts, inventory_entries, inventory_outbox, operations
 from provd.store.baremetal import identities
 from provd.store.database import Db, now
@@ -56,7 +59,7 @@ def put(change: Change, section: InfrastructureSection, host: Host, operation: O
         change.db,
         PendingRegistration(
             host_id=host.id,
-            hardware_id=hardware_id_of(host),
+            hardware_id=hardware_id(change.db, host, identities.get(change.db, host.id).known),
             hostname=host.hostname,
             ip=str(host.ip),
             mac=str(host.mac),
@@ -95,6 +98,7 @@ class InventoryOutbox:
     _config: Config
     _environ: Mapping[str, str] = field(repr=False)
     _app_state: AppState
+    _admin: ClusterAdmin
     _lock: trio.Lock = field(factory=trio.Lock, init=False)
 
     async def serve(self) -> None:
@@ -132,19 +136,21 @@ class InventoryOutbox:
             return False
         return host.state is not State.READY or operations.active_on(db, host.id) is not None
 
-    def preview(self, host_id: HostId, choice: InventoryChoice) -> Mapping[str, str]:
-        """Return the requests about a host after this choice, by their key.
+    async def preview(self, host_id: HostId, choice: InventoryChoice) -> Mapping[str, str]:
+        """Return the requests about a host after this choice, by their key. It changes nothing.
 
-        Raises `Conflict` if it is not registered there, and `Invalid` for an ID that provd must not use.
+        Raises `Conflict` if the host cannot be sent, and `Invalid` for an ID that provd must not use.
         """
+        return self.requests(host_id, choice, await self._read_existing_node(host_id, choice))
+
+    def requests(
+        self, host_id: HostId, choice: InventoryChoice, machine: Identity | None = None
+    ) -> Mapping[str, str]:
+        """Return the result of `preview` for a host that runs on `machine`, or else on the known one."""
         section = self._config.infrastructure
         host = self._app_state.host(host_id)
-        if not section.base_url:
-            raise Conflict("no inventory is configured: set infrastructure.base_url")
-        if not section.accepts(host.server_type):
-            raise Conflict(f"{_unmapped(host)}. Add it, and restart provd")
-        values = dict(self._values(host))
-        if host.hardware_id is None:
+        values = dict(self._values(host, machine))
+        if host.hardware_id is None and host.state is not State.READY:
             del values["hardware_id"], values["ip"]
         store = self._app_state.store
         entry = None if choice.create else store.read(lambda db: inventory_entries.get(db, host_id))
@@ -157,18 +163,26 @@ class InventoryOutbox:
     async def send_now(self, host_id: HostId, choice: InventoryChoice, by: str) -> bool:
         """Queue the registration of a host, and make the first attempt.
 
-        For a host that provd has not installed, it only saves the chosen ID, and returns False. Raises
+        For a host that is not ready or cannot be read, it only saves the chosen ID, and returns False. Raises
         `Conflict` and `Invalid` before it changes anything, and `InventoryFailed` for the attempt.
         """
         section = self._config.infrastructure
+        machine = await self._read_existing_node(host_id, choice)
 
         def write(change: Change) -> PendingRegistration | None:
             host = hosts.get(change.db, host_id)
-            is_installed = host.state is State.READY and host.hardware_id is not None
-            if not is_installed and choice.id is None:
-                raise Conflict(f"provd registers {host.hostname} when it has installed or rebuilt it")
-            if is_installed and self._must_wait(change.db, host):
-                raise Conflict(str(operations.busy(change.db, host)))
+            can_send = host.state is State.READY and (host.hardware_id is not None or machine is not None)
+            if not can_send and choice.id is None:
+                advice = "If it is a running node of the cluster, run `provd cluster import` first."
+                raise Conflict(
+                    f"provd registers {host.hostname} when it has installed or rebuilt it",
+                    advice=[advice] if host.state is State.REGISTERED else [],
+                )
+            if can_send and (machine is not None or section.create is not None):
+                if busy := operations.busy(change.db, host):
+                    raise Conflict(busy)
+                if machine is not None and machine.links:
+                    identities.update(change.db, host_id, lambda known: known.before_rebuild(machine))
             if choice.id is not None:
                 inventory_entries.put(change.db, host_id, self._chosen_entry(change.db, host, choice.id))
             elif choice.create and section.create is not None:
@@ -177,7 +191,7 @@ class InventoryOutbox:
             if choice != InventoryChoice():
                 message = f"inventory entry set by {by}: {choice.id or 'a new one'}"
                 change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
-            if not is_installed:
+            if not can_send:
                 return None
             put(change, section, host, None)
             return inventory_outbox.of_host(change.db, host_id)
@@ -188,6 +202,27 @@ class InventoryOutbox:
                 raise InventoryFailed(error)
         return pending is not None
 
+    async def _read_existing_node(self, host_id: HostId, choice: InventoryChoice) -> Identity | None:
+        """Return the machine of a ready host that has reported no first boot, and None for other hosts.
+
+        Raises `Conflict` if the inventory does not take the host. An unreadable node is None if `choice` has
+        an ID, which the owner may have to name before a replacement.
+        """
+        section = self._config.infrastructure
+        host = self._app_state.host(host_id)
+        if not section.base_url:
+            raise Conflict("no inventory is configured: set infrastructure.base_url")
+        if not section.accepts(host.server_type):
+            raise Conflict(f"{_unmapped(host)}. Add it, and restart provd")
+        if host.state is not State.READY or host.hardware_id is not None:
+            return None
+        try:
+            return await read_machine(self._app_state.store, self._admin, host)
+        except Conflict:
+            if choice.id is None:
+                raise
+            return None
+
     async def remove(self, host: Host) -> str:
         """Delete the host's entry from the inventory, if one is configured, and return a message for the log.
 
@@ -196,13 +231,13 @@ class InventoryOutbox:
         if not self._config.infrastructure.base_url:
             return "no inventory is configured"
         async with self._lock:
+            sent_id = self._app_state.store.read(lambda db: _last_sent_id(db, host))
             # A retry would create the entry again.
             await self._app_state.store.write(lambda db: inventory_outbox.delivered(db, host.id))
             async with self._attempt() as client:
                 if self._config.infrastructure.create is not None:
                     return await self._entry(client, host, self._values(host)).remove()
-                hardware_id = hardware_id_of(host)
-                await unregister(client.http, client.base_url, client.token, hardware_id, client.token_header)
+                await unregister(client.http, client.base_url, client.token, sent_id, client.token_header)
         return f"removed {host.hostname} from the inventory"
 
     def _chosen_entry(self, db: Db, host: Host, text: str) -> Entry:
@@ -228,9 +263,12 @@ class InventoryOutbox:
                 f"the inventory at {url} took more than {round(ATTEMPT_SECONDS)} s to answer"
             )
 
-    def _values(self, host: Host) -> Values:
-        identity = self._app_state.store.read(lambda db: identities.get(db, host.id))
-        return values_of(self._config.infrastructure, host, identity.known)
+    def _values(self, host: Host, machine: Identity | None = None) -> Values:
+        """Return the values of the placeholders for a host on `machine`, or else on its known machine."""
+        read = self._app_state.store.read
+        machine = machine or read(lambda db: identities.get(db, host.id)).known
+        values = values_of(self._config.infrastructure, host, machine)
+        return {**values, "hardware_id": read(lambda db: hardware_id(db, host, machine))}
 
     def _entry(self, client: InventoryClient, host: Host, values: Values) -> HostEntry:
         return HostEntry(self._config.infrastructure, client, self._app_state.store, host, values)
@@ -266,12 +304,18 @@ class InventoryOutbox:
                 raise InventoryFailed(f"{_unmapped(host)}. Add it, and restart provd")
 
 
+def _last_sent_id(db: Db, host: Host) -> str:
+    """Return the hardware ID with which the host was last sent. A pending request may have arrived."""
+    sent = inventory_outbox.of_host(db, host.id) or inventory_outbox.last_delivery(db, host.id)
+    return sent.hardware_id if sent is not None else hardware_id_of(host)
+
+
 def _record(section: InfrastructureSection, pending: PendingRegistration, error: str, change: Change) -> None:
     """Record and log the result of an attempt, unless the queued entry has changed meanwhile."""
     if inventory_outbox.of_host(change.db, pending.host_id) != pending:
         return  # the host was removed, or queued again, in the meantime
     if not error:
-        inventory_outbox.delivered(change.db, pending.host_id)
+        inventory_outbox.record_delivery(change.db, pending, change.at)
         message = f"{pending.hostname} is in the inventory"
         if reason := why_it_stays(section, inventory_entries.get(change.db, pending.host_id)):
             message += f". A removal would leave it there: {reason}"

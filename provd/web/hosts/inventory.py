@@ -15,7 +15,7 @@ class InventoryRequestsView(TypedDict):
     requests: Mapping[str, str]
     """Method, URL and body of `find`, `create`, `update` and `remove`, as far as they are set."""
     registered: bool
-    """False after a dry run, and if provd has only saved the ID of a host that it has not installed yet."""
+    """False after a dry run, and if provd has only saved the ID of a host that it cannot send yet."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -32,11 +32,13 @@ def blueprint(parts: Parts) -> Blueprint:
     ) -> InventoryRequestsView:
         """Create or update the entry of a host in the inventory service now.
 
-        If the service does not accept it, the status is 502, and provd keeps trying.
+        That includes existing nodes, whose hardware ID provd reads over SSH. If the service does not
+        accept it, the status is 502, and provd keeps trying.
         """
         outbox = parts.provisioning.inventory
-        requests = outbox.preview(host_id, body)
-        registered = not dry_run and await outbox.send_now(host_id, body, g.actor)
-        return {"requests": requests, "registered": registered}
+        if dry_run:
+            return {"requests": await outbox.preview(host_id, body), "registered": False}
+        registered = await outbox.send_now(host_id, body, g.actor)
+        return {"requests": outbox.requests(host_id, InventoryChoice()), "registered": registered}
 
     return routes
