@@ -15,6 +15,7 @@ from typing import Annotated, TypeVar
 from attrs import Factory, evolve, frozen
 from cattrs import override
 
+from provd.domain.baremetal.gpus import Gpu, parse_gpus
 from provd.domain.baremetal.hardware import MAX_NAME, BootedHardware, Disk, Hardware, Link, hardware_name
 from provd.domain.baremetal.identity import Identity, real_serials, real_uuid
 from provd.domain.baremetal.wipe import DiskState, WipedDisk, with_unique_names
@@ -319,6 +320,7 @@ class LiveInfo(MachineInfo):
     processor: Annotated[str, hardware_name] = ""
     firmware: Annotated[str, hardware_name] = ""
     drivers: Annotated[Mapping[Mac, str], override(rename="network_interfaces"), _drivers] = Factory(dict)
+    gpus: Annotated[tuple[Gpu, ...] | None, parse_gpus] = None
 
     def booted_hardware(self, mac: Mac) -> BootedHardware:
         """Return the hardware of a machine that has booted from the NIC `mac`."""
@@ -331,13 +333,14 @@ class LiveInfo(MachineInfo):
 
     @property
     def described(self) -> str:
-        """A summary of the inspected machine for the log: identity, memory and NICs, but not the disks.
+        """A summary of the inspected machine for the log: identity, memory, GPUs and NICs, but not the disks.
 
         NICs are listed by MAC, because the installer changes their names.
         """
         nics = (f"{nic.mac} ({'link' if nic in self.connected else 'no link'})" for nic in self.links[:8])
         memory = f"; {wording.size(self.memory_mib << 20)} of memory" if self.memory_mib else ""
-        return f"inspected {self.identity.described}{memory}; network cards: {', '.join(nics)}"
+        gpus = "".join(f"; GPU {gpu.described}" for gpu in (self.gpus or ())[:8])
+        return f"inspected {self.identity.described}{memory}{gpus}; network cards: {', '.join(nics)}"
 
     @property
     def wiped_disks(self) -> list[WipedDisk]:
@@ -381,6 +384,7 @@ class PhoneHome:
     """The machine's memory. None if the script is older than this field, or the kernel did not report it."""
     firmware: Annotated[str, hardware_name] = ""
     """Version and date of BIOS or UEFI."""
+    gpus: Annotated[tuple[Gpu, ...] | None, parse_gpus] = None
 
     def validation_errors(self) -> Iterator[tuple[KeyPath, str]]:
         """Yield an error if the report has neither a UUID nor a MAC address."""

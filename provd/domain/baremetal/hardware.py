@@ -1,8 +1,8 @@
 """The hardware that a machine reported at its last installation.
 
 NICs come with the request for the answer file, disks and processor with the report of a finished
-installation, memory and firmware from the new system. Installers up to 9.2 report no disks before they erase
-them, and never their size. All values are untrusted text.
+installation, memory, firmware and GPUs from the new system. Installers up to 9.2 report no disks before they
+erase them, and never their size. All values are untrusted text.
 """
 
 import re
@@ -12,6 +12,7 @@ from typing import TypeVar
 
 from attrs import evolve, field, frozen
 
+from provd.domain.baremetal.gpus import Gpu
 from provd.domain.disks.contents import Content, in_words
 from provd.domain.disks.names import BY_ID, family
 from provd.domain.disks.pool_member import PoolMember
@@ -188,6 +189,8 @@ class Hardware:
     """Whether Secure Boot was enabled at the last completed installation."""
     bios: bool | None = None
     """Whether it booted without UEFI for its inspection. None: unknown."""
+    gpus: tuple[Gpu, ...] | None = None
+    """None: unknown."""
 
     def may_have(self, mac: Mac) -> bool:
         """Whether this can be the machine with that NIC. A replaced host keeps its old report for a while."""
@@ -259,6 +262,9 @@ def differences(before: Hardware, after: Hardware) -> Iterator[str]:
             yield f"{name} {new} instead of {old}"
     yield from _exchanged("disk", before.disks or (), after.disks or ())
     yield from _exchanged("network card", _comparable_links(before, after), _comparable_links(after, before))
+    if before.gpus is not None and after.gpus is not None:
+        yield from (f"new GPU {gpu.described}" for gpu in _missing_in(before.gpus, after.gpus))
+        yield from (f"missing GPU {gpu.described}" for gpu in _missing_in(after.gpus, before.gpus))
     versions = {disk.key: disk.firmware for disk in before.disks or ()}
     for disk in after.disks or ():
         last = versions.get(disk.key)
@@ -266,7 +272,7 @@ def differences(before: Hardware, after: Hardware) -> Iterator[str]:
             yield f"firmware {disk.firmware} instead of {last} on {disk.described}"
 
 
-Part = TypeVar("Part", Disk, Link)
+Part = TypeVar("Part", Disk, Link, Gpu)
 
 
 def _exchanged(name: str, before: tuple[Part, ...], after: tuple[Part, ...]) -> Iterator[str]:

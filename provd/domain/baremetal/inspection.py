@@ -5,6 +5,7 @@ from datetime import datetime
 
 from attrs import frozen
 
+from provd.domain.baremetal.gpus import Gpu
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.identity import Identity
 from provd.domain.disks.names import is_emmc_or_sd
@@ -24,6 +25,8 @@ class Inspection:
     memory_mib: int | None = None
     lease: StaticAddress | None = None
     """What it got by DHCP."""
+    gpus: tuple[Gpu, ...] | None = None
+    """None: unknown."""
 
     def is_offered(self, at: datetime) -> bool:
         """Whether the machine may boot the live system at `at`: it has not reported, and the offer is open.

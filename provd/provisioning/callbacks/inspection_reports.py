@@ -104,7 +104,12 @@ def _record(
         return
     machine = evolve(info.identity, disks=tuple(disk.disk for disk in info.disks if family(disk.device)))
     after = evolve(
-        before, machine=machine, boot=hardware_name(info.boot), memory_mib=info.memory_mib, lease=lease
+        before,
+        machine=machine,
+        boot=hardware_name(info.boot),
+        memory_mib=info.memory_mib,
+        lease=lease,
+        gpus=info.gpus,
     )
     inspections.put(change.db, operation_id, after)
     hosts.set_found(change.db, host.id, None, info.memory_mib)
@@ -116,6 +121,7 @@ def _record(
         disks=machine.disks,
         memory_mib=info.memory_mib,
         bios=info.bios,
+        gpus=info.gpus,
     )
     replace_hardware(change, host.id, hardware)
     disks = "; ".join(disk.detailed for disk in machine.disks) or "none"

@@ -138,7 +138,9 @@ class NewSystemReports:
             record_hardware(
                 change,
                 host_id,
-                lambda known: evolve(known, memory_mib=call.memory_mib, firmware=call.firmware),
+                lambda known: evolve(
+                    known, memory_mib=call.memory_mib, firmware=call.firmware, gpus=call.gpus
+                ),
             )
             # Keep the keys reported by the installer. These are for a lost report, or one without keys.
             if before is State.INSTALLING or not hosts.host_keys(change.db, host_id):

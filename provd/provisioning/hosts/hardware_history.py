@@ -5,6 +5,7 @@ fail at any time.
 """
 
 from collections.abc import Callable
+from contextlib import suppress
 from datetime import timedelta
 from functools import partial
 
@@ -13,12 +14,16 @@ from attrs import evolve, field, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import BackgroundJob
+from provd.domain.baremetal.gpus import Gpu, parse_gpus
 from provd.domain.baremetal.hardware import Disk, Hardware, with_listed
-from provd.domain.errors import ClusterFailed
+from provd.domain.errors import ClusterFailed, HostKeyMismatch
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
+from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.cluster.survey import read_disks, read_online_nodes
+from provd.proxmox.read.node.machine import DESCRIBE_GPUS
+from provd.proxmox.ssh.shell import shell
 from provd.store import hosts
 from provd.store.background_jobs.deferrals import cluster_deferral
 from provd.store.background_jobs.registry import ScheduledJob
@@ -30,6 +35,7 @@ EVERY = 600.0
 """Seconds between checks for rebooted nodes."""
 LONGEST = 24 * 3600.0
 """Seconds after which a node is queried again even if it has not rebooted."""
+SSH_SECONDS = 10.0
 
 HARDWARE = BackgroundJob(
     name="hardware",
@@ -71,10 +77,11 @@ def replace_hardware(change: Change, host_id: HostId, found: Hardware) -> None:
 
 @frozen(eq=False)
 class NodeHardware:
-    """The background job that reads the memory and disks of running nodes."""
+    """The background job that reads the memory, disks and GPUs of running nodes."""
 
     _app_state: AppState
     _connection: ClusterConnection
+    _admin: ClusterAdmin
     _asked: dict[HostId, float] = field(init=False, factory=dict)
     """When each host was last queried, on Trio's clock."""
 
@@ -92,7 +99,7 @@ class NodeHardware:
         )
 
     async def observe(self) -> str:
-        """Read and store the memory and disks of ready nodes that have rebooted, and of all once a day.
+        """Read and store the hardware of ready nodes that have rebooted, and of all once a day.
 
         Returns the errors of single nodes as one text, which is empty if there were none.
         """
@@ -108,21 +115,35 @@ class NodeHardware:
             if node is None or since < min(node.uptime, LONGEST):
                 continue
             try:
-                await self._record(host, node.maxmem >> 20, await read_disks(client, node.node))
+                disks = await read_disks(client, node.node)
+                await self._record(host, node.maxmem >> 20, disks, await self._read_gpus(node.node))
                 self._asked[host.id] = trio.current_time()
             except ClusterFailed as exc:
                 errors.append(f"{host.hostname}: {exc}")
         return "; ".join(errors)
 
-    async def _record(self, host: Host, memory_mib: int, disks: tuple[Disk, ...]) -> None:
-        """Store the memory and disks that the cluster reports for the host, if it is still ready."""
+    async def _read_gpus(self, node: str) -> tuple[Gpu, ...] | None:
+        """Read a node's GPUs over SSH. Returns None if provd cannot log in: it can work without a key."""
+        with suppress(ClusterFailed, HostKeyMismatch):
+            done = await self._admin.ask(node, shell(DESCRIBE_GPUS + "describe_gpus"), seconds=SSH_SECONDS)
+            return parse_gpus(done.stdout)
+        return None
+
+    async def _record(
+        self, host: Host, memory_mib: int, disks: tuple[Disk, ...], gpus: tuple[Gpu, ...] | None
+    ) -> None:
+        """Store what the node has reported, if its host is still ready. Unknown GPUs keep the known ones."""
+
+        def update(known: Hardware) -> Hardware:
+            return evolve(
+                known,
+                memory_mib=memory_mib,
+                disks=with_listed(known.disks, disks),
+                gpus=known.gpus if gpus is None else gpus,
+            )
 
         def write(change: Change) -> None:
             if [current.state for current in hosts.some(change.db, [host.id])] == [State.READY]:
-                record_hardware(
-                    change,
-                    host.id,
-                    lambda known: evolve(known, memory_mib=memory_mib, disks=with_listed(known.disks, disks)),
-                )
+                record_hardware(change, host.id, update)
 
         await self._app_state.change(write)

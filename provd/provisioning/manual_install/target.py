@@ -134,6 +134,7 @@ class ManualInstallReader:
                 links=identity.links,
                 disks=installed.disks,
                 memory_mib=installed.memory_mib,
+                gpus=installed.machine.gpus,
             ),
             layout=installed.machine.layout or Layout(),
         )

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import TypedDict
 
+from provd.domain.baremetal.gpus import Gpu
 from provd.domain.baremetal.hardware import differences
 from provd.store.baremetal.hardware import HardwareRecord
 from provd.web.json_views import Time, rfc3339
@@ -18,6 +19,22 @@ class DiskView(TypedDict):
 class NetworkCardView(TypedDict):
     name: str
     mac: str
+
+
+class PciFunctionView(TypedDict):
+    address: str
+    id: str
+    """Vendor and device, as `pci_passthrough` takes them."""
+    kind: str
+    """`display`, `audio`, `USB` or `other`."""
+
+
+class GpuView(TypedDict):
+    address: str
+    vendor: str
+    functions: Sequence[PciFunctionView]
+    """Everything in its PCI slot. The display controller is first."""
+    description: str
 
 
 class HardwareView(TypedDict):
@@ -36,6 +53,25 @@ class HardwareView(TypedDict):
     secure_boot: bool
     disks: Sequence[DiskView]
     network_cards: Sequence[NetworkCardView]
+    gpus: Sequence[GpuView] | None
+
+
+def gpu_views(gpus: Sequence[Gpu] | None) -> Sequence[GpuView] | None:
+    """Return the views of a machine's GPUs, or None if they are unknown."""
+    if gpus is None:
+        return None
+    return [
+        {
+            "address": gpu.address,
+            "vendor": gpu.vendor,
+            "functions": [
+                {"address": function.address, "id": function.id, "kind": function.kind}
+                for function in gpu.functions
+            ],
+            "description": gpu.described,
+        }
+        for gpu in gpus
+    ]
 
 
 def hardware_views(entries: Sequence[HardwareRecord]) -> Sequence[HardwareView]:
@@ -58,6 +94,7 @@ def hardware_views(entries: Sequence[HardwareRecord]) -> Sequence[HardwareView]:
                 for disk in entry.hardware.disks or ()
             ],
             "network_cards": [{"name": link.name, "mac": str(link.mac)} for link in entry.hardware.links],
+            "gpus": gpu_views(entry.hardware.gpus),
         }
         for entry, before in zip(entries, (*entries[1:], None), strict=bool(entries))
     ]

@@ -9,8 +9,9 @@ from provd.domain.failures import NoPlan
 from provd.domain.hosts import Host
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import size
+from provd.store import inventory_outbox
 from provd.store.baremetal.hardware import HardwareRecord, Reported
-from provd.store.inventory_outbox import PendingRegistration
+from provd.store.database import Db
 from provd.web.hosts.hardware import hardware_views
 from provd.web.json_views import View, rfc3339
 
@@ -49,6 +50,8 @@ def machine_view(host: Host, reported: Reported | None, history: Sequence[Hardwa
         ("Processor", known.processor),
         ("Firmware", known.firmware),
         ("Secure Boot", "enabled" if known.secure_boot else ""),
+        *(("GPU", f"{gpu.described}, at {gpu.address}") for gpu in known.gpus or ()),
+        ("GPU", "unknown" if known.gpus is None else "" if known.gpus else "none"),
     )
     return {
         "parts": [(name, value) for name, value in parts if value],
@@ -66,10 +69,13 @@ def machine_view(host: Host, reported: Reported | None, history: Sequence[Hardwa
     }
 
 
-def inventory_status(host: Host, pending: PendingRegistration | None) -> str:
-    """Describe the host's entry in the external inventory: up to date, update pending or update failed."""
-    if not host.inventory_pending:
-        return "up to date"
-    if pending is None or not pending.last_error:
-        return "update pending"
-    return f"update failed {pending.attempts}×: {pending.last_error}"
+def inventory_status(db: Db, host: Host) -> View:
+    """Describe the host's entry in the inventory: when it was sent, or why it was not."""
+    pending = inventory_outbox.of_host(db, host.id)
+    delivery = inventory_outbox.last_delivery(db, host.id)
+    if pending is not None:
+        failure = f"update failed {pending.attempts}×: {pending.last_error}"
+        return {"text": failure if pending.last_error else "update pending", "at": None}
+    if delivery is None:
+        return {"text": "not sent, as far as provd knows", "at": None}
+    return {"text": "sent", "at": rfc3339(delivery.at)}

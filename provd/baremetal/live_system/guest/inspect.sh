@@ -2,6 +2,7 @@
 
 . /boot-order.sh
 . /disks.sh
+. /gpus.sh
 . /zfs-label.sh
 
 QUIET_SECONDS=5
@@ -116,6 +117,7 @@ describe_machine() {
     printf '"bios": %s, ' $bios
     printf '"firmware": "%s %s", ' "$(text $dmi/bios_version)" "$(text $dmi/bios_date)"
     printf '"processor": "%s", ' "$(sed -n 's/^model name[^:]*://p' /proc/cpuinfo 2>/dev/null | head -n 1 | clean)"
+    printf '"gpus": "%s", ' "$(describe_gpus)"
     kib=$(awk '/^MemTotal/ { print $2 }' /proc/meminfo 2>/dev/null)
     printf '"memory_mib": %s, "network_interfaces": [' $((${kib:-0} / 1024))
     comma=

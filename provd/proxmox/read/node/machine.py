@@ -7,6 +7,7 @@ from importlib.resources import files
 
 from attrs import astuple, evolve, frozen
 
+from provd.domain.baremetal.gpus import Gpu, parse_gpus
 from provd.domain.baremetal.hardware import Disk, Link, hardware_name
 from provd.domain.baremetal.identity import Identity, real_serials, real_uuid
 from provd.domain.disks.contents import CEPH as CEPH
@@ -55,7 +56,10 @@ echo "BACKUPS_ON=$(findmnt --noheadings --output SOURCE --target /var/lib/vz/dum
 ! command -v pvs >/dev/null || records VOLUME_GROUPS pvs --noheadings --options pv_name,vg_name
 """
 _ZFS_LABEL = files("provd.baremetal.live_system").joinpath("guest/zfs-label.sh").read_text()
+DESCRIBE_GPUS = files("provd.baremetal.live_system").joinpath("guest/gpus.sh").read_text()
+"""Defines the shell function `describe_gpus`."""
 _DEVICES = """\
+echo "GPUS=$(describe_gpus)"
 for device in "$r"/sys/class/net/*/device; do
     card="${device%/device}"
     echo
@@ -82,8 +86,8 @@ done
 
 
 def describe_command() -> str:
-    """Return the command that prints a node's firmware IDs, installation layout, NICs and disks."""
-    return shell(_DESCRIBE + READ_LAYOUT + _ZFS_LABEL + _DEVICES)
+    """Return the command that prints a node's firmware IDs, installation layout, GPUs, NICs and disks."""
+    return shell(_DESCRIBE + READ_LAYOUT + _ZFS_LABEL + DESCRIBE_GPUS + _DEVICES)
 
 
 @frozen
@@ -98,6 +102,7 @@ class Machine:
     layout: Layout | None = None
     unread: str = ""
     """Why provd does not know what is on its disks. Then it only has an identity."""
+    gpus: tuple[Gpu, ...] | None = None
 
 
 def parse_machine(done: Completed) -> Machine:
@@ -149,7 +154,8 @@ def parse_description(output: str) -> Machine:
     }
     marked = [evolve(disk, system=RUNNING_SYSTEM in contents.get(disk.device, ())) for disk in identity.disks]
     layout = parse_layout(firmware, marked) if any(disk.system for disk in marked) else None
-    return Machine(identity, contents, int(firmware.get("BACKUPS") or 0) if erased else 0, layout)
+    backups = int(firmware.get("BACKUPS") or 0) if erased else 0
+    return Machine(identity, contents, backups, layout, gpus=parse_gpus(firmware.get("GPUS")))
 
 
 def _failed_programs(firmware: Mapping[str, str], devices: Sequence[Mapping[str, str]]) -> list[str]:

@@ -53,7 +53,7 @@ async def test_notices_a_difference_between_installations(tmp_path: Path) -> Non
         record_hardware(change, host.id, lambda known: known)
 
     async with open_admin(tmp_path, 1) as lab:
-        watch = NodeHardware(lab.app_state, lab.connection)
+        watch = NodeHardware(lab.app_state, lab.connection, lab.admin)
         equip(lab, 32_000, {"nvme0n1": "S6B0"}, started=3600)
         await lab.app_state.change(register)
         await watch.observe()
@@ -68,3 +68,10 @@ async def test_notices_a_difference_between_installations(tmp_path: Path) -> Non
             assert len(lab.store.read(lambda db: hardware.history(db, host.id))) == entries
         (line,) = [line for line in lab.activity() if line.event == Event.HOST_HARDWARE_CHANGED]
         assert line.message.endswith(": 16 GiB less memory; new disk /dev/sda (Samsung SSD 980, serial S6B1)")
+
+        root = lab.nodes.nodes["pve1"].root
+        for name, text in {"class": "0x030000", "vendor": "0x10de", "device": "0x2684", "uevent": ""}.items():
+            write_file(root / "sys/bus/pci/devices/0000:01:00.0" / name, f"{text}\n")
+        await watch.observe()
+        latest, _ = lab.store.read(lambda db: hardware.history(db, host.id))  # They were unknown: no change.
+        assert [gpu.key for gpu in latest.hardware.gpus] == ["10de:2684"]
