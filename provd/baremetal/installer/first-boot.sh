@@ -11,7 +11,6 @@ key_expires=@KEY_EXPIRES@
 key_lives=@KEY_LIVES@
 key_line=@KEY_LINE@
 key_body=@KEY_BODY@
-gpu=@GPU@
 default_hostname=@HOSTNAME@
 network_entries=@NETWORK_ENTRIES@
 ssh_port=@SSH_PORT@
@@ -142,72 +141,12 @@ forget_boot_files() {
     done
 }
 
-iommu_words() {
-    if grep -q GenuineIntel "$root/proc/cpuinfo" 2>/dev/null; then
-        echo intel_iommu=on iommu=pt
-    else
-        echo iommu=pt
-    fi
-}
-
-# GPU passthrough: enable the IOMMU and load vfio.
-prepare_gpu() {
-    modules="$root/etc/modules-load.d/provd-vfio.conf"
-    content='vfio
-vfio_iommu_type1
-vfio_pci'
-    if [ "$(cat "$modules" 2>/dev/null)" != "$content" ]; then
-        printf '%s\n' "$content" | replace "$modules" && chmod 0644 "$modules"
-        system update-initramfs -u -k all || say "update-initramfs failed"
-    fi
-    for module in $content; do
-        system modprobe "$module" || say "cannot load $module now"
-    done
-
-    grub="$root/etc/default/grub.d/provd-iommu.cfg"
-    # shellcheck disable=SC2016  # expanded by grub-mkconfig
-    content="$(printf 'GRUB_CMDLINE_LINUX_DEFAULT="$GRUB_CMDLINE_LINUX_DEFAULT %s"' "$(iommu_words)")"
-    if [ -d "$root/etc/default" ] && [ "$(cat "$grub" 2>/dev/null)" != "$content" ]; then
-        printf '%s\n' "$content" | replace "$grub" && chmod 0644 "$grub" && boot_loader_changed=yes
-    fi
-
-    cmdline="$root/etc/kernel/cmdline"
-    [ -f "$cmdline" ] || return 0
-    line="$(head -n 1 "$cmdline")"
-    for word in $(iommu_words); do
-        case " $line " in
-            *" $word "*) ;;
-            *) line="$line $word" ;;
-        esac
-    done
-    if [ "$line" != "$(head -n 1 "$cmdline")" ]; then
-        printf '%s\n' "$line" | replace "$cmdline" && boot_loader_changed=yes
-    fi
-}
-
 refresh_boot_loader() {
     [ "$boot_loader_changed" = yes ] || return 0
     system update-grub || say "update-grub failed"
     # This file exists if proxmox-boot-tool manages the boot partitions (ZFS, systemd-boot).
     if [ -s "$root/etc/kernel/proxmox-boot-uuids" ]; then
         system proxmox-boot-tool refresh || say "proxmox-boot-tool refresh failed"
-    fi
-}
-
-# True if the running kernel lacks one of the IOMMU options.
-reboot_needed() {
-    [ "$gpu" = yes ] || return 1
-    for word in $(iommu_words); do
-        grep -qwF -- "$word" "$root/proc/cmdline" 2>/dev/null || return 0
-    done
-    return 1
-}
-
-# provd restarts the host before the join. Requested only once, with a file in /run, which a restart deletes.
-ask_for_restart() {
-    asked="${stored%/*}/provd-restart-asked"
-    if reboot_needed && [ ! -e "$asked" ]; then
-        mkdir -p "${asked%/*}" "$root/run" && : >"$asked" && : >"$root/run/provd-restart-wanted"
     fi
 }
 
@@ -378,20 +317,20 @@ own_firmware() {
     done | tr '\n' ' '
 }
 
+# provd puts gpus.sh here.
+
 call() {
     hostname="$(head -n 1 "$root/etc/hostname" 2>/dev/null)"
-    reboot=false
-    reboot_needed && reboot=true
     memory="$(own_memory)"
-    printf '{"ip":%s,"uuid":%s,"mac":%s,"hostname":%s,"host_keys":[%s],"reboot_needed":%s,"memory_mib":%s,"firmware":%s}' \
+    printf '{"ip":%s,"uuid":%s,"mac":%s,"hostname":%s,"host_keys":[%s],"memory_mib":%s,"firmware":%s,"gpus":%s}' \
         "$(json_string "$1")" \
         "$(json_string "$(cat "$root/sys/class/dmi/id/product_uuid" 2>/dev/null)")" \
         "$(json_string "$(own_mac)")" \
         "$(json_string "${hostname:-$default_hostname}")" \
         "$(host_keys)" \
-        "$reboot" \
         "${memory:-null}" \
-        "$(json_string "$(own_firmware)")"
+        "$(json_string "$(own_firmware)")" \
+        "$(json_string "$(describe_gpus)")"
 }
 
 # Prints the HTTP status, or 000. The token is not passed as an argument, because `ps` would show it.
@@ -467,9 +406,6 @@ phone_home() {
 # provd runs this over SSH on a system that the owner has installed. Its UEFI entries stay: one can be for the old
 # disk, which the owner may put back.
 if [ "$1" = by-hand ]; then
-    [ "$gpu" = yes ] && prepare_gpu
-    refresh_boot_loader
-    ask_for_restart
     open_ssh_port
     exit
 fi
@@ -479,8 +415,6 @@ open_ssh_port || say "cannot make sshd listen on port $ssh_port"
 restore_boot_order || say "cannot make network boot first in the UEFI boot order again"
 forget_dead_entries
 forget_boot_files
-[ "$gpu" = yes ] && prepare_gpu
 refresh_boot_loader
-ask_for_restart
 phone_home
 exit 0

@@ -1,4 +1,4 @@
-"""The script for the first boot of a new system, and the reboot that it may request.
+"""The script for the first boot of a new system, and the reboot that its setup may request.
 
 The installer downloads the script before it erases a disk. It stays on the host, readable only by root. Each
 placeholder in the template is replaced by one quoted shell word.
@@ -17,6 +17,7 @@ from provd.domain.provisioning.first_network import FirstNetwork
 from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
 from provd.domain.text.secrets import Secret
 from provd.proxmox.context import OperationContext
+from provd.proxmox.read.node.machine import DESCRIBE_GPUS
 from provd.proxmox.ssh.host import HostSsh
 from provd.proxmox.ssh.shell import shell
 from provd.proxmox.ssh.temporary_key import KEY_LIVES
@@ -26,7 +27,12 @@ from provd.system.ssh.ssh_client import AuthRefused
 RESTART_SECONDS = 2.0
 """Seconds until the host is checked again after the reboot command, because it still answers for a moment."""
 
-TEMPLATE = files("provd.baremetal.installer").joinpath("first-boot.sh").read_text("utf-8")
+TEMPLATE = (
+    files("provd.baremetal.installer")
+    .joinpath("first-boot.sh")
+    .read_text("utf-8")
+    .replace("# provd puts gpus.sh here.\n", DESCRIBE_GPUS)
+)
 _PLACEHOLDER = re.compile(r"@([A-Z_]+)@")
 _TOKEN = re.compile(r"[A-Za-z0-9._~+/-]+=*")
 """A bearer token (RFC 6750 §2.1). It contains no special characters of curl's config syntax."""
@@ -38,7 +44,6 @@ def build_first_boot_script(
     token: Secret,
     public_key_line: str,
     key_expires: datetime,
-    gpu: bool,
     hostname: str,
     network_entries: Sequence[int] = (),
     ssh_port: int = 22,
@@ -65,7 +70,6 @@ def build_first_boot_script(
             "KEY_LIVES": str(int(KEY_LIVES.total_seconds())),
             "KEY_LINE": key_line,
             "KEY_BODY": key_line.split()[1],
-            "GPU": "yes" if gpu else "no",
             "HOSTNAME": parse_hostname(hostname),
             "SSH_PORT": str(ssh_port),
             "CARDS": " ".join(network.cards),
@@ -79,9 +83,9 @@ def build_first_boot_script(
     return script.encode()
 
 
-def manual_install_command(*, gpu: bool, ssh_port: int) -> str:
+def manual_install_command(*, ssh_port: int) -> str:
     """Return the command that runs the part of the first-boot script that a manual installation needs."""
-    values = {"GPU": "yes" if gpu else "no", "SSH_PORT": str(ssh_port)}
+    values = {"SSH_PORT": str(ssh_port)}
     return shell(fill(TEMPLATE, dict.fromkeys(_PLACEHOLDER.findall(TEMPLATE), "") | values), "by-hand")
 
 
@@ -109,7 +113,7 @@ fi
 
 
 def restart_command() -> str:
-    """Return the shell command that reboots the host if its first boot or its profile has requested that.
+    """Return the shell command that reboots the host if a package or setting has requested that.
 
     It prints `restarting` or `booting`, and nothing once the host is up.
     """
@@ -117,7 +121,7 @@ def restart_command() -> str:
 
 
 async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> bool:
-    """Reboot the host over SSH if its first boot or its profile needs that, and wait until it has booted.
+    """Reboot the host over SSH if a package or setting needs that, and wait until it has booted.
 
     Returns whether it has rebooted.
     """

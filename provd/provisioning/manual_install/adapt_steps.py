@@ -53,15 +53,14 @@ async def _restore_plan(context: Context) -> RestorePlan:
 
 
 async def _set_up_ssh(context: Context) -> str:
-    """Run the first-boot script's SSH and GPU setup, remove earlier temporary keys, and add root's SSH keys.
+    """Run the first-boot script's SSH setup, remove earlier temporary keys, and add root's SSH keys.
 
     Returns the step's result text. Raises `ProfileFailed`.
     """
     ssh = context.ssh
-    server_type = context.services[HostProfiles].server_types.of(context.host)
     install = context.store.read(lambda db: manual_installs.last(db, context.host_id))
     assert install is not None
-    command = manual_install_command(gpu=server_type is not None and server_type.gpu, ssh_port=ssh.port)
+    command = manual_install_command(ssh_port=ssh.port)
     done = await evolve(ssh, port=install.ssh_port).run_command(context, command)
     if done.exit_status != 0:
         raise ProfileFailed(cause(done))

@@ -22,6 +22,7 @@ from provd.operations.step import Step
 from provd.provisioning.rebuild.options import is_last_node, is_manual_install, is_only_node
 from provd.provisioning.rebuild.steps import (
     clock,
+    gpu,
     join,
     offline_install,
     only_node,
@@ -74,6 +75,7 @@ AFTER_JOIN = (
     restore.SERVICES,
     set_up.FINISH_PROFILE,
     ADD_STORAGE,
+    gpu.CHECK_GPU,
     restore.COMPARE,
     other_nodes.COMPARE_NODES,
 )

@@ -23,7 +23,7 @@ from provd.host_os.profile.apply import HostProfiles
 from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Situation, Step
-from provd.provisioning.rebuild.steps import offline_install, restore, set_up, start_infrastructure
+from provd.provisioning.rebuild.steps import gpu, offline_install, restore, set_up, start_infrastructure
 from provd.provisioning.rebuild.steps.other_nodes import TAKE_REPOSITORY
 from provd.provisioning.rebuild.steps.start_infrastructure import needing_uplink
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
@@ -80,6 +80,7 @@ REPAIRS = (
     restore_steps.RESTORE_GUESTS,
     offline_install.CATCH_UP,
     set_up.CHECK_RESTART,
+    gpu.CHECK_GPU,
     offline_install.AWAIT,
 )
 """The steps that can resolve an unfinished step on a running node, in order."""
@@ -194,6 +195,7 @@ _APPLY = (
         step.unless(_is_only_repository)
         for step in (*SET_UP, steps.START_CEPH, set_up.FINISH_PROFILE, set_up.CHECK_RESTART)
     ),
+    gpu.CHECK_GPU.unless(_is_only_repository),
 )
 
 PROFILE = Definition(

@@ -74,6 +74,7 @@ async def test_a_profile_is_applied_before_the_join(world: World) -> None:
         "package repositories": "done",
         "packages": "failed",
         "kernel arguments": "done",
+        "IOMMU and vfio": "done",
         "storage data": "done",
     }
     [failed] = [step["detail"] for step in progress["profile"] if step["outcome"] == "failed"]

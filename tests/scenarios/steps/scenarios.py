@@ -42,6 +42,7 @@ class Scenario:
 
     is_dead = False
     others = 2
+    server_type = "nuc"
     own_installations = 0
     """By the owner."""
     lacks = frozenset()
@@ -56,7 +57,7 @@ class Scenario:
         world = self.world
         self.machine = world.node_machine(3, disks=DISKS)
         self.fill_disks()
-        await world.register_node(self.machine)
+        await world.register_node(self.machine, server_type=self.server_type)
         await world.power_on_node(self.machine)
         with world.cluster.edit() as state:
             state.nodes[NAME].nodeid = NODEID
@@ -184,6 +185,7 @@ class Rebuild(Scenario):
 FOR_SERVERS = frozenset({"postpone_clients", "start_network_servers", "start_servers", "check_restart"})
 FOR_NEW_SYSTEM = frozenset({"add_storage", "take_repository", "compare_nodes"})
 """Only a first installation has all of them. `first_installations` draws those."""
+FOR_GPU = frozenset({"check_gpu"})
 FOR_FINAL_BACKUPS = frozenset({"bring_back_guests", "return_to_ha"})
 FOR_ONLY_NODE = frozenset({"save_cluster", "restart_only_node"})
 """`test_only_node_advice.py` breaks the rebuild of a single node."""
@@ -206,7 +208,13 @@ class RebuildWithFinalBackup(Rebuild):
     """A guest cannot migrate."""
 
     lacks = (
-        Rebuild.lacks | FOR_ONLY_NODE | FOR_MANUAL_INSTALL | FOR_SERVERS | FOR_NEW_SYSTEM | {"restore_guests"}
+        Rebuild.lacks
+        | FOR_ONLY_NODE
+        | FOR_MANUAL_INSTALL
+        | FOR_SERVERS
+        | FOR_NEW_SYSTEM
+        | FOR_GPU
+        | {"restore_guests"}
     )
     backs_up = True
 
@@ -227,7 +235,9 @@ class RolledRebuild(Rebuild):
 
 
 class Rejoin(Rebuild):
-    lacks = FOR_MANUAL_INSTALL | FOR_FINAL_BACKUPS | FOR_SERVERS | FOR_NEW_SYSTEM | {"restore_guests"}
+    lacks = (
+        FOR_MANUAL_INSTALL | FOR_FINAL_BACKUPS | FOR_SERVERS | FOR_NEW_SYSTEM | FOR_GPU | {"restore_guests"}
+    )
 
     async def prepare(self):
         if not (await self.host())["retry_until"]:
@@ -243,7 +253,7 @@ class Replace(Rebuild):
     """The system disk dies before each attempt: in a maintenance, so that guests and replicas must return."""
 
     disks = 0
-    lacks = FOR_MANUAL_INSTALL | FOR_FINAL_BACKUPS | FOR_SERVERS | FOR_NEW_SYSTEM
+    lacks = FOR_MANUAL_INSTALL | FOR_FINAL_BACKUPS | FOR_SERVERS | FOR_NEW_SYSTEM | FOR_GPU
 
     async def prepare(self):
         if (await self.host())["state"] == "ready" and not await self.unfinished():
@@ -401,6 +411,8 @@ class Failback(Scenario):
 
 
 class Profile(Repair):
+    server_type = "gpu-node"
+
     def leave_behind(self, step):
         """It has none of these steps."""
 

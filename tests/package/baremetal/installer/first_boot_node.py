@@ -56,7 +56,7 @@ FILES = {
     "sys/class/dmi/id/bios_date": "10/12/2023\n",
     "sys/class/net/eno1/address": "1c:69:7a:aa:bb:cc\n",
 }
-PROGRAMS = ("update-grub", "proxmox-boot-tool", "update-initramfs", "modprobe", "systemd-run")
+PROGRAMS = ("update-grub", "proxmox-boot-tool", "systemd-run")
 
 
 @define
@@ -112,13 +112,12 @@ class Node:
         path.chmod(mode)
         return path
 
-    def install(self, url: str, *, gpu: bool = False, **more) -> None:
+    def install(self, url: str, **more) -> None:
         script = build_first_boot_script(
             phone_home_url=url,
             token=TOKEN,
             public_key_line=KEY,
             key_expires=EXPIRES,
-            gpu=gpu,
             hostname="nuc1",
             **more,
         )

@@ -52,7 +52,6 @@ async def test_adds_the_key_cleans_up_and_reports(node: Node, home: Home, shell:
     assert call.firmware == "ANRPL357.0031.2023.1012.1141 10/12/2023"
     sent = json.loads(request.body)
     assert sent["hostname"] == "nuc1"
-    assert sent["reboot_needed"] is False
     assert json.loads(request.body)["mac"] == "1c:69:7a:aa:bb:cc"
 
     keys = node.root / "root/.ssh/authorized_keys2"
@@ -93,15 +92,15 @@ async def test_works_with_curl_or_wget(node: Node, home: Home, missing: str, sta
 @pytest.mark.parametrize("shell", ["dash", "bash"])
 async def test_a_second_run_changes_nothing(node: Node, home: Home, shell: str) -> None:
     """After a power failure it only sends the report again."""
-    node.install(home.url, gpu=True)
+    node.install(home.url)
     await node.boot(shell)
-    node.install(home.url, gpu=True)
+    node.install(home.url)
     files = node.files()
     calls = node.calls()
     await node.boot(shell)
     assert [r.body for r in home.requests] == [home.requests[0].body] * 2
     assert {**node.files(), STORED: ()} == {**files, STORED: ()}
-    assert [call for call in node.calls()[len(calls) :] if not call.startswith("modprobe")] == []
+    assert node.calls() == calls
 
 
 async def test_does_not_report_without_token(node: Node, home: Home) -> None:
@@ -118,37 +117,6 @@ async def test_keeps_other_ssh_keys(node: Node, home: Home) -> None:
     node.install(home.url)
     await node.boot()
     assert node.read("root/.ssh/authorized_keys2") == f"ssh-rsa AAAA admin\n{KEY_LINE}"
-
-
-@pytest.mark.parametrize(
-    ("cpu", "words"), [("GenuineIntel", "intel_iommu=on iommu=pt"), ("AuthenticAMD", "iommu=pt")]
-)
-async def test_gpu(node: Node, home: Home, cpu: str, words: str) -> None:
-    """Sets IOMMU options for both boot loaders, loads vfio now and at each boot, and requests a restart."""
-    node.write("proc/cpuinfo", f"processor\t: 0\nvendor_id\t: {cpu}\n")
-    node.install(home.url, gpu=True)
-    await node.boot()
-    assert node.read("etc/modules-load.d/provd-vfio.conf") == "vfio\nvfio_iommu_type1\nvfio_pci\n"
-    assert node.read("etc/kernel/cmdline").split() == [
-        "root=ZFS=rpool/ROOT/pve-1",
-        "boot=zfs",
-        *words.split(),
-    ]
-    assert node.read("etc/default/grub.d/provd-iommu.cfg") == (
-        f'GRUB_CMDLINE_LINUX_DEFAULT="$GRUB_CMDLINE_LINUX_DEFAULT {words}"\n'
-    )
-    assert node.calls() == [
-        "update-initramfs -u -k all",
-        *(f"modprobe {module}" for module in ("vfio", "vfio_iommu_type1", "vfio_pci")),
-        "update-grub ",
-        "proxmox-boot-tool refresh",
-    ]
-    assert json.loads(home.requests[0].body)["reboot_needed"] is True
-
-    node.write("proc/cmdline", f"root=/dev/sda1 ro {words}\n")
-    node.install(home.url, gpu=True)
-    await node.boot()
-    assert json.loads(home.requests[1].body)["reboot_needed"] is False
 
 
 @pytest.mark.parametrize(
@@ -235,7 +203,7 @@ async def test_works_on_a_minimal_system(node: Node, home: Home) -> None:
     for name in PROGRAMS:
         (node.root / "usr/sbin" / name).unlink()
     (node.root / "etc/hostname").unlink()
-    node.install(home.url, gpu=True)
+    node.install(home.url)
     await node.boot()
     assert parse_phone_home(home.requests[0].body).hardware_id == "mac-1c:69:7a:aa:bb:cc"
 
@@ -266,7 +234,7 @@ async def test_hostile_files_cannot_break_out_of_the_json(node: Node, home: Home
         "mac",
         "hostname",
         "host_keys",
-        "reboot_needed",
+        "gpus",
         "memory_mib",
         "firmware",
     }
@@ -312,7 +280,6 @@ def built(**changes: object) -> bytes:
         "token": TOKEN,
         "public_key_line": KEY,
         "key_expires": EXPIRES,
-        "gpu": False,
         "hostname": "nuc1",
     }
     build: Callable[..., bytes] = build_first_boot_script

@@ -133,7 +133,7 @@ async def test_the_clock_of_provd_alone_turns_no_clock_back(fresh):
 
 async def test_the_port_opens_and_the_boot_entry_of_the_old_disk_stays(fresh):
     fresh.program("efibootmgr")
-    assert (await fresh.run(manual_install_command(gpu=False, ssh_port=2222))).exit_status == 0
+    assert (await fresh.run(manual_install_command(ssh_port=2222))).exit_status == 0
     assert fresh.read("etc/ssh/sshd_config.d/provd-port.conf") == "Port 22\nPort 2222\n"
     assert fresh.calls() == ["systemctl reload-or-restart ssh"]
 

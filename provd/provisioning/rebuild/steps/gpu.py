@@ -1,0 +1,134 @@
+"""Checks that a host with `gpu: true` can pass its GPUs through, and says which driver holds each."""
+
+from collections.abc import Collection
+
+import trio
+
+from provd.domain.activity import Event, Level
+from provd.domain.baremetal.gpus import GpuReport
+from provd.domain.errors import ProfileFailed
+from provd.domain.operations import Kind
+from provd.domain.steps import Idle
+from provd.domain.text.wording import listed
+from provd.host_os.profile.apply import HostProfiles
+from provd.host_os.profile.gpu import Passthrough, gpu_step, read_passthrough
+from provd.host_os.profile.steps import SetupStep
+from provd.operations.context import Context
+from provd.operations.step import Situation, Step
+
+NAME = "check_gpu"
+READ_SECONDS = 60.0
+VFIO = "vfio-pci"
+
+
+def _wants_gpu(context: Context) -> bool:
+    server_type = context.services[HostProfiles].server_types.of(context.host)
+    return server_type is not None and server_type.gpu
+
+
+async def plan_gpu_setup(context: Context) -> list[SetupStep]:
+    """Return the setup steps for the host's `gpu: true`, and add their check to the operation's plan."""
+    if not _wants_gpu(context):
+        return []
+    if context.operation.kind is not Kind.REPAIR:  # A repair only repeats a check that has failed.
+        await context.include(NAME)
+    return [gpu_step()]
+
+
+def _drivers(report: GpuReport) -> str:
+    """Return the sentence that names the driver of each function of each GPU."""
+    gpus = (
+        f"GPU {gpu.address}: "
+        + ", ".join(
+            f"{report.drivers[function.address] or 'no driver'} holds {function.id} ({function.kind})"
+            for function in gpu.functions
+        )
+        for gpu in report.gpus
+    )
+    return ". ".join(gpus) or "It has no GPU"
+
+
+def _problem(found: Passthrough, wanted: Collection[str], node: str) -> str:
+    """Return why passthrough does not work, and what to do. Empty: it works, or may after a reboot.
+
+    `wanted` has the PCI IDs that vfio-pci should hold.
+    """
+    if not found.is_iommu_on and found.is_off_in_firmware:
+        return (
+            "The IOMMU is off in the firmware. Turn on VT-d (Intel) or AMD-Vi in the firmware setup of "
+            f"{node}, at its next reboot"
+        )
+    if found.awaits_reboot:
+        return ""
+    if not found.is_iommu_on and found.off_argument:
+        return (
+            f"The IOMMU is off, because the kernel has the argument {found.off_argument}. Remove that from "
+            f"the profile or the boot loader, and reboot {node}"
+        )
+    if not found.is_iommu_on:
+        return (
+            f"The IOMMU is off. `dmesg | grep -e DMAR -e AMD-Vi` on {node} shows why. Correct that, and "
+            "reboot it"
+        )
+    if missed := _without_vfio(found.report, wanted):
+        return (
+            f"The IOMMU is on, but {VFIO} does not hold {listed(missed)}. Look for another "
+            f"`options {VFIO}` in /etc/modprobe.d on {node}, or for an earlier driver, and reboot it"
+        )
+    return ""
+
+
+def _without_vfio(report: GpuReport, wanted: Collection[str]) -> list[str]:
+    """Return those of the `wanted` PCI IDs that belong to a GPU, and that vfio-pci does not hold."""
+    functions = (function for gpu in report.gpus for function in gpu.functions)
+    return sorted(
+        {part.id for part in functions if part.id in wanted and report.drivers[part.address] != VFIO}
+    )
+
+
+async def _check_gpu(context: Context) -> str:
+    """Report the IOMMU and the driver of each GPU. Raises `Incomplete` if passthrough does not work.
+
+    A running node may still wait for its reboot. That resolves no earlier failure.
+    """
+    if not _wants_gpu(context):
+        return Idle("its type has no `gpu: true`")
+    node = context.node
+    access = context.services.access
+    then = f"Then run `provd host repair {node}`"
+    if not access.joins(context.host) or access.credentials.key is None:
+        then = f"provd cannot check it again, so run `provd host unfinished {node} --dismiss {NAME}` then"
+    try:
+        with trio.fail_after(READ_SECONDS):
+            found = await read_passthrough(context.run)
+    except (ProfileFailed, trio.TooSlowError) as exc:
+        reason = str(exc) or "it does not answer"
+        message = f"provd could not read the IOMMU and the GPUs: {reason}. Check the host. {then}"
+        raise context.incomplete(Event.PROFILE_FAILED, message) from exc
+    profile = context.services[HostProfiles].of(context.host)
+    wanted = profile.pci_passthrough or ()
+    drivers = _drivers(found.report)
+    if problem := _problem(found, wanted, node):
+        raise context.incomplete(Event.PROFILE_FAILED, f"{problem}. {then}. {drivers}")
+    message = f"The IOMMU is {'on' if found.is_iommu_on else 'off'}. {drivers}"
+    if found.is_iommu_on and not _without_vfio(found.report, wanted):
+        await context.report(Event.PROFILE_GPU_CHECKED, message)
+        return message
+    message += f". Passthrough needs a reboot of {node}"
+    if context.has_temporary_key or context.has_unfinished(NAME):
+        raise context.incomplete(Event.PROFILE_FAILED, f"{message}. {then}")
+    message += f". After it, `provd host apply-profile {node}` checks it again"
+    await context.report(Event.PROFILE_APPLIED, message, Level.WARNING)
+    return message
+
+
+def _is_still_due(situation: Situation) -> bool:
+    """Whether the last installation has planned the check, but not passed it.
+
+    A retry after the join does not apply the profile again.
+    """
+    return NAME in situation.planned - situation.done
+
+
+CHECK_GPU = Step(name=NAME, title="Check GPU passthrough", do=_check_gpu, when=_is_still_due)
+"""`plan_gpu_setup` adds it to a plan, because the host's type can change until then."""
