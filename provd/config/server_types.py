@@ -79,7 +79,7 @@ class ServerType:
     management_nic: Annotated[str, install_plan.parse_nic_name] | None = None
     """Optional. Default: the NIC that has the node's static address now, or else the one that boots."""
     gpu: bool = False
-    """Turn on IOMMU and vfio at the installation, for GPU passthrough."""
+    """Turn on IOMMU and vfio for GPU passthrough, and check that they work."""
     hostname_prefix: Annotated[str, parse_hostname_prefix]
     """The start of default host names: `pve-` gives pve-1, pve-2 and so on."""
 

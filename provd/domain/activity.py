@@ -247,6 +247,8 @@ class Event(StrEnum):
     """provd begins to set up the host. The message lists the steps."""
     PROFILE_APPLIED = "profile.applied"
     """A step of the host's profile was applied."""
+    PROFILE_GPU_CHECKED = "profile.gpu_checked"
+    """The IOMMU of a host with `gpu: true` is on. The message names the driver of each GPU."""
     PROFILE_FAILED = "profile.failed"
     """A step of the profile failed. The host works without it, and it can be repeated."""
     SETTINGS_SAVED = "settings.saved"

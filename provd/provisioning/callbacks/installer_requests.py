@@ -343,7 +343,6 @@ class InstallerRequests:
             token=self.tokens.machine(active.operation),
             public_key_line=key.public_line,
             key_expires=answer.at + KEY_LIVES,
-            gpu=self._server_type(active.host).gpu,
             hostname=active.host.hostname,
             network_entries=self.disks.network_entries(active),
             ssh_port=self._config.ssh.port,

@@ -40,7 +40,9 @@ _STATES = (
 )
 """The warnings about how an operation has left its host. A later operation can change that."""
 _INVENTORY = (Event.INVENTORY_SKIPPED, Event.INVENTORY_PENDING)
-RESULT_EVENTS = (*_FINDINGS, *_STATES, *_INVENTORY, Event.CLUSTER_REPLICATION, Event.HOST_ROOT_PASSWORD)
+_ACHIEVED = {Event.PROFILE_GPU_CHECKED: "{}.", Event.HOST_ROOT_PASSWORD: "On the new system, {}."}
+"""The sentence for each event that the result shows although it is no warning."""
+RESULT_EVENTS = (*_FINDINGS, *_STATES, *_INVENTORY, Event.CLUSTER_REPLICATION, *_ACHIEVED)
 """The events whose lines outlast an operation. The others, such as a slow boot, end with its success."""
 
 
@@ -76,13 +78,14 @@ def result_of(
     elif any(logged.values()):
         title += ", with warnings"
     holds = problems | logged
-    password = "".join(
-        f"On the new system, {line.message}." for line in lines if line.event == Event.HOST_ROOT_PASSWORD
+    messages = {line.event: line.message for line in lines}
+    achieved = " ".join(
+        text.format(messages[event]) for event, text in _ACHIEVED.items() if event in messages
     )
     return OperationResult(
         title,
         [text for text in holds if holds[text]],
-        "" if since.is_superseded else password,
+        "" if since.is_superseded else achieved,
         earlier=[text for text in holds if not holds[text]],
     )
 

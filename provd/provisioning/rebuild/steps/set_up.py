@@ -28,6 +28,7 @@ from provd.host_os.restore.kernel.next_boot import keep_nic_drivers, pin_nic_nam
 from provd.host_os.restore.operation_plan import restore_plan
 from provd.operations.context import Context
 from provd.operations.step import Step
+from provd.provisioning.rebuild.steps import gpu
 from provd.proxmox.read.guests import output_of
 from provd.proxmox.ssh.shell import shell
 from provd.store import images
@@ -126,6 +127,8 @@ async def _apply_profile(state: State, context: Context) -> str:
         steps = [step for step in steps if not step.downloads]  # This step runs again later.
     if state is State.FIRST_BOOT and _needs_free_repository(context):
         steps.insert(0, profile_steps.free_repository_step())
+    if state is State.FIRST_BOOT:
+        await gpu.plan_check(context)
     return await run_profile_steps(context, context.run, [step for step in steps if step.state is state])
 
 
