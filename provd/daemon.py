@@ -284,7 +284,7 @@ def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
         ScheduledJob(pending_updates.ANNOUNCING),
         ScheduledJob(certificates.CERTIFICATES, lambda _: check_certificates(), at_start=True),
         ScheduledJob(PRUNE, lambda _: prune(parts), at_start=True),
-        NodeHardware(app_state, connection).scheduled_job,
+        NodeHardware(app_state, connection, reader.admin).scheduled_job,
         AccountSessions(app_state, connection).scheduled_job,
         temporary_options.scheduled_job(app_state, reader.admin),
         OldSystems(parts.sequencer.services, parts.operations).scheduled_job,

@@ -25,6 +25,7 @@ SOURCES = {
     "attention": "monitoring.attention:attention",
     "host": "hosts.hosts:host",
     "host edit": "hosts.edit:edit",
+    "host hardware": "hosts.hardware:hardware",
     "host inventory": "hosts.inventory:inventory",
     "host apply-profile": "hosts.profile:apply_profile",
     "host inspect": "provisioning.add:inspect",

@@ -28,7 +28,6 @@ from provd.cli.tree.grouped_help import HOST_JOBS, SectionedGroup
 from provd.cli.words import attention_word, guest_label, kind_of, styled_health, styled_state
 from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.products import Product
-from provd.domain.text.wording import size
 
 
 @click.group(cls=SectionedGroup, jobs=HOST_JOBS)
@@ -130,43 +129,6 @@ def running_system(client: Client, found: views.HostView) -> views.SystemView | 
 def described_guest(guest: views.GuestView) -> str:
     """Return a guest with its status, like `VM 100 (web) running`."""
     return f"{guest_label(guest)} {guest['status']}"
-
-
-@host.command()
-@output_option
-@host_argument
-@click.pass_obj
-def hardware(client: Client, host: str, output: str) -> None:
-    """Show the hardware of a host, and what has changed."""
-    found = client.get(f"/api/hosts/{client.host(host)['id']}/hardware", returns=views.HardwareList)[
-        "hardware"
-    ]
-    if output == "json":
-        print_json(found)
-        return
-    if not found:
-        click.echo("Unknown until the host has been installed", err=True)
-        return
-    latest = found[0]
-    print_fields(
-        {
-            "model": latest["product"],
-            "memory": size(latest["memory_mib"] << 20) if latest["memory_mib"] else "",
-            "processor": latest["processor"],
-            "firmware": latest["firmware"],
-            "reported": minute(latest["last_at"]),
-        }
-    )
-    click.echo()
-    disks = [(disk["device"], disk["model"], disk["serial"], disk["firmware"]) for disk in latest["disks"]]
-    print_table(("disk", "model", "serial number", "firmware"), disks, none="The disks are unknown")
-    click.echo()
-    print_table(
-        ("network card", "mac"), [(nic["name"], nic["mac"]) for nic in latest["network_cards"]], none=""
-    )
-    if changes := [(minute(report["first_at"]), change) for report in found for change in report["changes"]]:
-        click.echo()
-        print_table(("since", "change"), changes, none="")
 
 
 @host.command("register")

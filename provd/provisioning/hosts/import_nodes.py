@@ -234,6 +234,7 @@ class NodeImporter:
                 links=links,
                 disks=_disks(running) if running is not None else await read_disks(client, node.name),
                 memory_mib=memory.get(node.name) or None,
+                gpus=running.gpus if running is not None else None,
             ),
             machine=running.identity if running is not None else None,
             layout=running.layout if running is not None else None,
