@@ -102,6 +102,7 @@ def _print_inspection(found: views.InspectionView) -> None:
             "Host": found["hostname"],
             "Machine": found["machine"],
             "Memory": found["memory_mib"] and size(found["memory_mib"] << 20),
+            "GPUs": "; ".join(gpu["description"] for gpu in found["gpus"] or ()),
             "Address": found["address"] and found["address"]["cidr"],
             "Proposed": found["proposal"]["system"]["label"] if has_proposal else None,
         }

@@ -18,6 +18,7 @@ from provd.provisioning.add.start import InstallRequest
 from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view, untested_parts
 from provd.store import activity
 from provd.store.baremetal import inspections
+from provd.web.hosts.hardware import GpuView, gpu_views
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, operation_view
 from provd.web.provisioning.system_disks import InspectedDiskView, inspected_disk_view
@@ -84,6 +85,8 @@ class InspectionView(TypedDict):
     machine: str
     """Model, serial number and UUID."""
     memory_mib: int | None
+    gpus: Sequence[GpuView] | None
+    """None: unknown."""
     address: AddressView | None
     """The host's own, else its DHCP lease."""
     count: int
@@ -204,6 +207,7 @@ def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: 
         "hostname": host.hostname,
         "machine": inspection.machine.described if inspection.machine is not None else "",
         "memory_mib": inspection.memory_mib,
+        "gpus": gpu_views(inspection.gpus),
         "address": _address_view(draft.plan.address),
         "count": configured.system.count,
         "disks": [
