@@ -8,6 +8,7 @@ import "../common/reveal.js";
 import { follow } from "../events/live.js";
 import { wireLeftovers } from "../operations/unfinished-steps.js";
 import { wireGuestTasks } from "./guest-tasks.js";
+import { wireInventory } from "./inventory.js";
 import { wireOutage } from "./outage.js";
 import { wireProfile } from "./profile.js";
 import { wireRebuild } from "./rebuild.js";
@@ -110,6 +111,7 @@ wireOutage(id);
 wireProfile(id);
 wireReturn(id);
 wireWipe(id);
+wireInventory(id);
 wireHostUpdates(id);
 
 // The API replaces all options of a host. Those that a form does not show stay as they are.

@@ -23,7 +23,7 @@ from provd.provisioning.progress.last_attempt import last_attempt
 from provd.provisioning.rebuild.steps.join import has_joined
 from provd.status.hosts import displayed_host
 from provd.status.waits import delay_of, lacks_password, needs_password
-from provd.store import activity, inventory_outbox, operations
+from provd.store import activity, operations
 from provd.store.baremetal import hardware, identities, rehearsals
 from provd.store.cluster import node_machines, way_back
 from provd.store.database import Db
@@ -125,7 +125,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             ],
             installation=installation(plan, is_node=system is not None and system.online is not None),
             machine=machine_view(host, reported, read(lambda db: hardware.history(db, host.id))),
-            inventory=inventory_status(host, read(lambda db: inventory_outbox.of_host(db, host.id)))
+            inventory=read(lambda db: inventory_status(db, host))
             if parts.config.infrastructure.base_url
             else "",
             clustered=parts.proxmox.access.exists,
