@@ -11,6 +11,7 @@ from cattrs import BaseValidationError, structure
 
 from provd.domain.errors import ProfileFailed
 from provd.host_os.scripts import Run, cause, run_script
+from provd.host_os.sources import set_sources
 from provd.proxmox.ssh.shell import shell
 
 RELEASES = {8: ("quincy", "reef", "squid"), 9: ("squid", "tentacle")}
@@ -92,16 +93,11 @@ for kind; do
 done
 """
 
-# On the new system, as a node of the cluster. `pveceph install` only rewrites ceph.sources, so apt could
-# prefer the release of Ceph that provd has copied from there.
+# On the new system, as a node of the cluster.
 _RETURN = f"""\
 release="$1" repository="$2" host="$(hostname | cut -d . -f 1)"
 shift 2
 [ -e "$r/etc/pve/ceph.conf" ] || fail "the cluster has no Ceph"
-free="$r/etc/apt/sources.list.d/provd-no-subscription.sources"
-if [ -e "$free" ] && ! command -v ceph-volume >/dev/null; then
-    awk -v RS= -v ORS='\\n\\n' '!index($0, "/debian/ceph-")' "$free" >"$free.provd-new" && put "$free"
-fi
 command -v ceph-volume >/dev/null \\
     || yes | pveceph install --version "$release" --repository "$repository" >&2 || exit
 mkdir -p "$r/etc/ceph"
@@ -200,4 +196,9 @@ def start_ceph(release: str, daemons: Sequence[str], repository: str) -> Callabl
     It installs Ceph, activates the OSDs, creates the `daemons`, waits until the OSDs are up, and clears
     `noout`.
     """
-    return lambda run: run_script(run, _FUNCTIONS + _RETURN, release, repository, *daemons)
+
+    async def start(run: Run) -> str:
+        await set_sources(run)  # A repair can meet a system that an earlier release has set up.
+        return await run_script(run, _FUNCTIONS + _RETURN, release, repository, *daemons)
+
+    return start

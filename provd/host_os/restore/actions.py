@@ -23,12 +23,14 @@ from provd.host_os.network import ATTEMPT_SECONDS, NETWORK_IN_USE, try_network
 from provd.host_os.restore import compare, interfaces, network, software
 from provd.host_os.restore.accounts import SHADOW
 from provd.host_os.restore.apt import install
+from provd.host_os.restore.apt.packages import installed
 from provd.host_os.restore.kernel import drivers
 from provd.host_os.restore.kernel.drivers import KernelDriver
 from provd.host_os.restore.kernel.next_boot import keep_nic_drivers
 from provd.host_os.restore.plan import OLD_SUFFIX, RestorePlan
 from provd.host_os.restore.preview import shown
 from provd.host_os.scripts import Run, run_script
+from provd.host_os.sources import set_sources
 
 # /etc/pve has neither owners nor modes.
 _WRITE_SHARED = """\
@@ -185,9 +187,12 @@ async def restore_packages(run: Run, plan: RestorePlan) -> str:
     password = ["the root password"] if plan.keeps_root_password and SHADOW in files else []
     changes = [f"/{path}" for path in files if not (password and path == SHADOW)]
     entries = {path: entry for path, entry in {**new.entries, **files}.items() if path not in surplus}
-    if plan.repositories not in (None, software.repositories(SystemFiles(entries))):
-        await run_script(run, scripts.SOURCES, str(plan.repositories))
-        changes.append(f"the repository {plan.repositories}")
+    wanted = None if plan.repositories is software.repositories(SystemFiles(entries)) else plan.repositories
+    # The old sources bring the old release of Ceph back, so the installer's does not count.
+    old_ceph = None if plan.is_clean or new.ceph.release else installed(plan.old).get("ceph-common")
+    await set_sources(run, wanted, old_ceph.version if old_ceph else "")
+    if wanted:
+        changes.append(f"the repository {wanted}")
     if plan.profile.subscription_key:
         with suppress(ProfileFailed):  # The step of the profile tries again, and says what to do.
             await run_script(

@@ -8,7 +8,7 @@ import trio
 from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event, Level
 from provd.domain.checks import Check, Result
-from provd.domain.errors import ClusterFailed, DeadlinePassed, UpdateFailed
+from provd.domain.errors import ClusterFailed, DeadlinePassed, ProfileFailed, UpdateFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
@@ -25,6 +25,7 @@ from provd.host_os.apt.run import (
     update_progress,
     wait_for_apt,
 )
+from provd.host_os.sources import set_sources
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.store.updates import pending as updates
@@ -73,6 +74,7 @@ async def _check(context: Context) -> str:
         context.store.read(schedule.require_no_failure)
     await _wait_for_download(context)
     await wait_for_apt(context)
+    await _correct_sources(context)
     found = await read_updates(context, refresh=True)
     checks = _checks(context, found)
     refuse_if_blocked(checks)
@@ -80,6 +82,22 @@ async def _check(context: Context) -> str:
         if check.result is Result.WARNING:
             await context.report(Event.UPDATE_NOTE, check.message, Level.WARNING)
     return f"packages to change: {len(found.packages)}"
+
+
+async def _correct_sources(context: Context) -> None:
+    """Take Ceph's entry out of provd's file, where it can bring another release. Raises `UpdateFailed`."""
+    try:
+        with trio.fail_after(ANSWER_SECONDS):
+            has_changed = await set_sources(context.run)
+    except (ProfileFailed, trio.TooSlowError) as exc:
+        why = str(exc) or f"no response within {duration(ANSWER_SECONDS)}"
+        raise UpdateFailed(f"provd could not check the package sources of {context.node}: {why}") from exc
+    if has_changed:
+        message = (
+            f"took Ceph's repository out of provd-no-subscription.sources on {context.node}. "
+            "It keeps getting updates of the release of Ceph that it has"
+        )
+        await context.report(Event.UPDATE_NOTE, message)
 
 
 async def _wait_for_download(context: Context) -> str:
