@@ -8,6 +8,7 @@ from attrs import Factory, asdict, define
 
 from deploy.lab.cluster.releases import PROFILES, Profile
 from deploy.lab.cluster.versions import IMAGE, installed
+from deploy.lab.runtime import true_time
 
 
 @define(kw_only=True)
@@ -27,6 +28,8 @@ class Faults:
     firewall_on_after_join: bool = False  # a new node drops connections from unlisted addresses
     config_bump_between: bool = False  # once: config_version changes between addnode and corosync's start
     inactive_storages: list[str] = Factory(list)  # pvestatd has not mounted them; any use would
+    # By "node/storage": the Unix time until which the node cannot use it, as without an NFS export.
+    failing_storages: dict[str, float] = Factory(dict)
     qm_warns: bool = False  # before each reply, as with a role that has a privilege of release 8
     volumes_busy: bool = False  # `qm destroy` cannot remove the disks, and only warns
     addnode_errors: dict[str, str] = Factory(dict)  # "invalid corosync.conf", with these details
@@ -306,6 +309,9 @@ class ClusterState:
         return bool(owners) and not any(
             owner.status == "running" and owner.node in online for owner in owners
         )
+
+    def can_use(self, node: str, storage: Storage) -> bool:
+        return true_time() >= self.faults.failing_storages.get(f"{node}/{storage.storage}", 0)
 
     def serves(self, storage: Storage) -> bool:
         """Whether the storage is available: its server is not a node or guest that is off."""

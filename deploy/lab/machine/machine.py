@@ -43,6 +43,7 @@ from deploy.lab.machine.reports import install_report
 from deploy.lab.machine.root_directory import build_root
 from deploy.lab.machine.ssh import sshd
 from deploy.lab.machine.ssh.relay import Relay
+from deploy.lab.machine.volumes import create_volumes, show_partition, system_partition
 from deploy.lab.runtime import SshServer, caused_by, observer_of
 
 
@@ -456,7 +457,9 @@ class Machine:
             "disks": [disk.slot for disk in order.disks],
             "zfs": order.filesystem == "zfs",
             "layout": [order.filesystem, order.raid],
+            "partition": system_partition(order),
         }
+        create_volumes(self.root.parent, order, self._hardware().memory)
         self._bootable.write_text(json.dumps(boot))
 
     def _address(self, order: InstallOrder) -> str:
@@ -509,6 +512,8 @@ class Machine:
         filesystem, raid = boot.get("layout", ("ext4", None))
         devices = [disk.device for disk in self._hardware().disks if disk.slot in boot["disks"]]
         write_root_view(self.root, filesystem, raid, devices)
+        if "partition" in boot:
+            show_partition(self.root, devices, *boot["partition"])
         own = self._pve.read()
         system = InstalledSystem(
             root=self.root,

@@ -7,7 +7,7 @@ from pathlib import Path
 from shlex import quote
 
 from deploy.lab.cluster.node import clock, switch
-from deploy.lab.machine import clients, kernels, raw_disks
+from deploy.lab.machine import clients, kernels, raw_disks, volumes
 from deploy.lab.machine.packages import APT_GET, APT_MARK, LIST_VERSIONS
 from deploy.lab.machine.root_directory import write_file
 
@@ -29,7 +29,6 @@ _SILENT = (
     "swapon",
     "df",
     "ifquery",
-    "lvextend",
     "dkms",
     "ldconfig",
     "newaliases",
@@ -139,7 +138,7 @@ cd "$PROVD_ROOT/../disks" 2>/dev/null && for disk in $(grep -lsE "LVM2|osd" */ki
 done
 exit 0
 """
-# The volumes that the installer creates on a large disk, in bytes. The machine's `thin-pools` names others.
+# The machine's `thin-pools` names others than the installer's. Without `volumes`, it has a large disk.
 _LVS = """\
 case "$*" in pve/*)
     [ "$(findmnt -n -o FSTYPE /)" != zfs ] || exit 5
@@ -199,11 +198,19 @@ def install_programs(root: Path) -> None:
         "dpkg-query": _DPKG_QUERY,
     }
     bodies |= kernels.PROGRAMS | raw_disks.PROGRAMS
+    bodies["lvextend"] = volumes.LVEXTEND
     bodies["findmnt"] = _FINDMNT
     bodies["efibootmgr"] = _EFIBOOTMGR
     bodies["timedatectl"] = clock.TIMEDATECTL
     bodies["udevadm"] = _UDEVADM
-    bodies |= {"zpool": _ZPOOL, "zfs": _ZFS, "vgs": _VGS, "pvs": _VGS, "lvs": _LVS, "lsblk": _LSBLK}
+    bodies |= {
+        "zpool": _ZPOOL,
+        "zfs": _ZFS,
+        "vgs": _VGS,
+        "pvs": _VGS,
+        "lvs": volumes.LVS + _LVS,
+        "lsblk": _LSBLK,
+    }
     bodies["hostname"] = 'if [ $# -eq 0 ]; then cat "$PROVD_ROOT/etc/hostname"; fi\n'
     bodies["uname"] = '[ "$*" != -m ] || exec echo x86_64\nexec /bin/uname "$@"\n'
     bodies["lspci"] = 'echo "00:00.0 Host bridge: simulated"\n'

@@ -11,7 +11,7 @@ from deploy.lab.cluster.node.tickets import EVERYTHING, ROOT, ApiError, Caller
 from deploy.lab.cluster.services import cluster_of
 
 _PATHS = re.compile(
-    r"/version|/nodes|/access/\w+|/cluster/(status|tasks|config.*|ceph/.*|ha/resources|.*manager_status)"
+    r"/version|/nodes|/access/\w+|/cluster/(status|options|tasks|config.*|ceph/.*|ha/resources|.*manager_status)"
     r"|/nodes/[^/]+/(status|version|certificates/info|ceph/.*|replication|disks/list|.*interfaces|.*/config)"
     r"|/nodes/[^/]+/(apt/repositories|dns|time|network)"
 )

@@ -7,6 +7,7 @@ from typing import Any
 
 from attrs import frozen
 
+from deploy.lab.cluster import datacenter
 from deploy.lab.cluster.api import api_access, api_config, api_node, api_resources, api_status, web_shell
 from deploy.lab.cluster.api.request import Request, View
 from deploy.lab.cluster.commands import backup_jobs
@@ -40,6 +41,9 @@ ROUTES = (
     route("GET", "/cluster/status", "Sys.Audit", api_status.cluster_status),
     route("GET", "/cluster/resources", "any", api_status.resources),
     route("GET", backup_jobs.PATH, "Sys.Audit", lambda request: backup_jobs.rows(request.view.cluster.pve)),
+    route(
+        "GET", "/cluster/options", "Sys.Audit", lambda request: datacenter.options(request.view.cluster.pve)
+    ),
     route("GET", "/cluster/tasks", "any", api_status.tasks),
     route("GET", "/cluster/replication", "any", api_status.replication),
     route("GET", "/cluster/ha/status/current", "Sys.Audit", api_status.ha_current),

@@ -71,6 +71,6 @@ def find_storage(state: ClusterState, node: str, name: str) -> Storage:
         raise Refused(f"storage '{name}' does not exist")
     if storage.nodes and node not in storage.nodes:
         raise Refused(f"storage '{name}' is not available on node '{node}'")
-    if not state.serves(storage):
+    if not state.serves(storage) or not state.can_use(node, storage):
         raise Refused(f"storage '{name}' is not online")
     return storage

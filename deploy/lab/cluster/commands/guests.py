@@ -139,6 +139,10 @@ def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, st
         case "/cluster/mapping/pci" | "/cluster/mapping/usb" | "/cluster/mapping/dir":
             return [{"id": key, "map": [f"node={name}" for name in on]} for key, on in state.mappings.items()]
     if asked := re.fullmatch(r"/nodes/([^/]+)/storage", path):
+        if asked[1] not in state.nodes:
+            raise Refused(f"no such cluster node '{asked[1]}'")
+        if "--storage" not in options:
+            return [space.listed(state, asked[1], storage) for storage in state.storages]
         storage = find_storage(state, asked[1], options["--storage"])
         return [{"storage": storage.storage, "active": 1, **space.status(state, asked[1], storage)}]
     if listed := re.fullmatch(r"/nodes/([^/]+)/storage/([^/]+)/content", path):

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
+from deploy.lab.cluster import datacenter
 from deploy.lab.cluster.releases import IDENTITY_SINCE
 from deploy.lab.cluster.state import ClusterState, Guest, Storage
 from deploy.lab.cluster.storage import contents, node_offer, space, transfers
@@ -69,6 +70,7 @@ def storage_rows(state: ClusterState) -> list[dict[str, Any]]:
             "shared": int(storage.shared),
             "status": "available"
             if state.nodes[node].online
+            and state.can_use(node, storage)
             and not state.is_silent(storage.options.get("server", ""))
             and storage.storage not in state.faults.inactive_storages
             else "unknown",
@@ -85,6 +87,8 @@ def refusal(state: ClusterState, guest: Guest, target: str, *, online: bool, for
     """Why the guest does not move to this online node; empty if it does. A container is never online."""
     if not state.nodes[target].online:
         return "Can't connect to destination address using public key"
+    if problem := datacenter.migration_problem(state, target):
+        return problem
     if _drops_identity(state, guest, target):
         return f"node '{target}' is below {IDENTITY_SINCE} and would drop the guest identity"
     jobs = {job.target: job for job in state.replication if job.guest == guest.vmid}

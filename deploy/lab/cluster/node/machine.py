@@ -24,7 +24,16 @@ from deploy.lab.cluster.program_server import program_server
 from deploy.lab.cluster.versions import install_image
 from deploy.lab.runtime import SIMULATOR
 
-SHARED = (".members", "ceph.conf", "corosync.conf", "nodes", "priv", "pve-root-ca.pem", "storage.cfg")
+SHARED = (
+    ".members",
+    "ceph.conf",
+    "corosync.conf",
+    "datacenter.cfg",
+    "nodes",
+    "priv",
+    "pve-root-ca.pem",
+    "storage.cfg",
+)
 CLUSTER_ID = "cluster-id"
 """On a new system it is a directory, so that not even root can write it. `pvecm create` makes it a file."""
 PROGRAMS = (

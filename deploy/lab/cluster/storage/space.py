@@ -68,6 +68,14 @@ def status(state: ClusterState, node: str, storage: Storage) -> dict[str, int]:
     return {"total": size, "used": size - available, "avail": available}
 
 
+def listed(state: ClusterState, node: str, storage: Storage) -> dict[str, Any]:
+    """Return a row of GET /nodes/NODE/storage, which also lists the storages of other nodes."""
+    is_enabled = node in (storage.nodes or [node]) and storage.options.get("disable") in (None, "0")
+    is_active = is_enabled and state.serves(storage) and state.can_use(node, storage)
+    row = {"storage": storage.storage, "type": storage.type, "shared": int(storage.shared)}
+    return row | {"enabled": int(is_enabled), "active": int(is_active)}
+
+
 def used(backup: dict[str, Any], key: str) -> int:
     """Return the uncompressed bytes of a volume in a backup. Unless `used` has them, it is half full."""
     return int(backup.get("used", {}).get(key, contents.size_of(backup["config"].get(key, "")) // 2))

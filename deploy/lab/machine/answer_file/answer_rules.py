@@ -66,7 +66,7 @@ class FirstBootOrder:
 
 @frozen(kw_only=True)
 class InstallOrder:
-    """The installation that an accepted answer file describes. `hdsize` is in GiB."""
+    """The installation that an accepted answer file describes. `sizes` are in GiB, by their keys."""
 
     fqdn: str
     country: str
@@ -82,10 +82,14 @@ class InstallOrder:
     network: NetworkOrder
     filesystem: str
     raid: str | None
-    hdsize: float | None
+    sizes: dict[str, float]
     disks: tuple[Disk, ...]
     webhook: WebhookOrder | None
     first_boot: FirstBootOrder | None
+
+    @property
+    def hdsize(self) -> float | None:
+        return self.sizes.get("hdsize")
 
     @property
     def hostname(self) -> str:
@@ -122,7 +126,7 @@ def check_document(document: object, release: str, machine: Hardware) -> Install
     timezone = general.text("timezone") or ""
     if TIMEZONE_SINCE.get(timezone, (0, 0)) > installer[:2]:
         raise InstallerRefused(f"global.timezone: timezone {timezone!r} is not valid")
-    raid, hdsize = check_disk_setup(disk_setup, installer)
+    raid, sizes = check_disk_setup(disk_setup, installer)
     network = _network(sections.values["network"], installer, machine)
     return InstallOrder(
         fqdn=_fqdn(general.values["fqdn"], installer, machine),
@@ -139,7 +143,7 @@ def check_document(document: object, release: str, machine: Hardware) -> Install
         network=network,
         filesystem=disk_setup.text("filesystem") or "",
         raid=raid,
-        hdsize=hdsize,
+        sizes=sizes,
         disks=select_disks(disk_setup, raid, machine),
         webhook=None if webhook is None else _webhook(webhook, installer),
         first_boot=None if first_boot is None else _first_boot(first_boot, installer),

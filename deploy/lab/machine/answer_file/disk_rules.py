@@ -17,8 +17,8 @@ RAIDS: Mapping[str, Mapping[str, int]] = {
 """The minimum number of disks for each RAID level."""
 
 
-def check_disk_setup(setup: Table, installer: Version) -> tuple[str | None, float | None]:
-    """Check disk-setup independently of the machine. Returns the RAID level in lower case, and hdsize."""
+def check_disk_setup(setup: Table, installer: Version) -> tuple[str | None, dict[str, float]]:
+    """Check disk-setup without a machine. Returns the RAID level in lower case, and the given sizes."""
     filesystem = setup.text("filesystem") or ""
     listed = setup.texts("disk-list")
     if bool(listed) == (setup.map("filter") is not None):
@@ -29,18 +29,17 @@ def check_disk_setup(setup: Table, installer: Version) -> tuple[str | None, floa
     if any(name in setup.values for name in OPTIONS if name != fitting):
         raise InstallerRefused(f"disk-setup: make sure only '{fitting}' options are set")
     options = Table(setup.values.get(fitting, {}), f"disk-setup.{fitting}", OPTIONS[fitting], installer)
-    hdsize = options.number("hdsize")
+    sizes = {name: size for name in OPTIONS["lvm"] if (size := options.number(name)) is not None}
     if fitting == "lvm":
         if len(listed) > 1:
             raise InstallerRefused(f"disk-setup.disk-list: {filesystem} takes one disk only")
-        swapsize = options.number("swapsize")
-        if installer >= (9, 0, 5) and hdsize is not None and swapsize is not None and swapsize > hdsize / 2:
+        if installer >= (9, 0, 5) and "hdsize" in sizes and sizes.get("swapsize", 0) > sizes["hdsize"] / 2:
             raise InstallerRefused("disk-setup.lvm.swapsize: must be at most half of hdsize")
-        return None, hdsize
+        return None, sizes
     raid = _raid(options, filesystem, installer)
     if listed:
         _check_disk_count(filesystem, raid, len(listed), even=installer >= (9, 2, 6))
-    return raid, hdsize
+    return raid, sizes
 
 
 def _raid(options: Table, filesystem: str, installer: Version) -> str:
