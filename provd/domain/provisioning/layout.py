@@ -35,6 +35,8 @@ class Layout:
     other_partitions: tuple[str, ...] = ()
     """The partitions that somebody has added to the disks of the system, with their sizes."""
     # These describe the state of the machine, so a change is not another layout.
+    disk_size: int = field(default=0, eq=False)
+    """The bytes of the smallest disk of the system. 0 if it is unknown, as from earlier releases."""
     bios: bool | None = field(default=None, eq=False)
     """It has booted without UEFI."""
     unhealthy: tuple[str, ...] = field(default=(), eq=False)

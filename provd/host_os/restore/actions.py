@@ -38,15 +38,6 @@ cat >"$r/$1.provd-new" && put "$r/$1" || exit
 case "$1" in */pveproxy-ssl.pem) systemctl reload-or-restart pveproxy >&2 ;; esac
 """
 
-# The installer gives the root volume at most about a quarter of the disk.
-_GROW_ROOT = """\
-set -- "$1" $(lvs --noheadings --nosuffix --units m -o lv_size,vg_free pve/root | sed 's/[.,][0-9]*//g')
-[ $# = 3 ] && [ "$(($1 - $2))" -ge 1024 ] || exit 0
-more="$(($1 - $2 < $3 ? $1 - $2 : $3))"
-[ "$more" = 0 ] || lvextend --resizefs --size "+${more}m" pve/root >&2 || exit
-echo "$(($2 + more)) of $1 MiB for the root volume"
-"""
-
 # The marks are set before the files are written, so that a repeated step still acts on them.
 _MARK = 'for mark; do : >"$r/run/provd-$mark-wanted"; done\n'
 _ACTIVATE = """\
@@ -202,7 +193,7 @@ async def restore_packages(run: Run, plan: RestorePlan) -> str:
 
 
 async def restore_files(run: Run, plan: RestorePlan) -> str:
-    """Restore the old files, DKMS drivers, disabled units, kernel arguments and size of the root volume.
+    """Restore the old files, DKMS drivers, disabled units and kernel arguments.
 
     Other actions restore the package sources, the network, /etc/pve and the settings of sshd. Returns what it
     changed. Raises `ProfileFailed` also if a driver cannot be built, or a NIC would lose its driver.
@@ -255,18 +246,15 @@ def _units_to_disable(plan: RestorePlan, new: SystemFiles) -> Sequence[str]:
 async def _restore_boot(
     run: Run, plan: RestorePlan, new: SystemFiles, unbuilt: Sequence[KernelDriver]
 ) -> Sequence[str]:
-    """Restore the kernel arguments, and grow the root volume to its old size. Returns what it changed.
+    """Restore the kernel arguments. Returns what it changed.
 
     Arguments that blacklist a module in favor of an `unbuilt` driver are left out.
     """
-    changes = []
     arguments = drivers.without_blacklists(plan.kernel_arguments, unbuilt)
-    if not set(arguments) <= set(new.read("provd/cmdline").split()):
-        await run_script(run, scripts.KERNEL, *arguments)
-        changes.append("kernel arguments")
-    if plan.root_size and (grown := await run_script(run, _GROW_ROOT, str(int(plan.root_size * 1024)))):
-        changes.insert(0, grown)
-    return changes
+    if set(arguments) <= set(new.read("provd/cmdline").split()):
+        return []
+    await run_script(run, scripts.KERNEL, *arguments)
+    return ["kernel arguments"]
 
 
 async def restore_network(run: Run, plan: RestorePlan) -> str:

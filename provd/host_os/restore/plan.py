@@ -57,8 +57,6 @@ class RestorePlan:
     profile: Profile = NO_PROFILE
     configured: frozenset[str] = frozenset()
     """Files that the installer writes from options of the host."""
-    root_size: float | None = None
-    """The GiB of the old root volume, which can be more than the installer gives it."""
     archive_room: int = 0
     """How many bytes of the other files provd can keep."""
     is_saved: bool = False

@@ -25,6 +25,7 @@ from provd.baremetal.installer.reports import (
     SystemInfo,
     parse_system_info,
 )
+from provd.baremetal.installer.sizes import with_fitted_sizes
 from provd.baremetal.progress.diagnosis import REBOOT
 from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.config.provisioning import Config
@@ -212,9 +213,9 @@ class InstallerRequests:
         try:
             options = evolve(host.options, disks=selection.names)
             name = OperationContext(app_state=self._app_state, operation=operation).node
-            plan = make_plan(
-                self._config, self._server_type(host), evolve(host, hostname=name, options=options)
-            )
+            server_type = self._server_type(host)
+            plan = make_plan(self._config, server_type, evolve(host, hostname=name, options=options))
+            plan = with_fitted_sizes(plan, host.layout, server_type, selection)
             nic = management_mac(plan, machine, host.mac)
             answer = build_answer(
                 plan,

@@ -7,9 +7,10 @@ from quart import Blueprint, Response
 
 from provd.baremetal.images.installer_mode import version_of
 from provd.baremetal.installer.answer import ASSUMED_RELEASE
-from provd.baremetal.installer.answer_preview import is_reported, preview_answer
+from provd.baremetal.installer.answer_preview import disks_of, is_reported, preview_answer
 from provd.baremetal.installer.answer_server import answer_server
 from provd.baremetal.installer.plan import plan_or_reason
+from provd.baremetal.installer.sizes import with_fitted_sizes
 from provd.domain.failures import NoPlan
 from provd.domain.hosts import HostId
 from provd.domain.text import wording
@@ -62,6 +63,7 @@ def answer_view(parts: Parts, host_id: HostId) -> AnswerView:
     plan = plan_or_reason(parts.config, parts.server_types.of(host), host)
     if isinstance(plan, NoPlan):
         return {"toml": "", "release": "", "machine": "assumed", "wrong": [], "problem": plan.reason}
+    plan = with_fitted_sizes(plan, host.layout, parts.server_types.of(host), disks_of(plan, known))
     server = answer_server(parts.config)
     preview = preview_answer(host, plan, known, release, server.url, server.fingerprint)
     return {

@@ -8,7 +8,6 @@ from provd.domain.activity import Event
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ContentDamaged, StoreError, StoreUnavailable
 from provd.domain.hosts import Host
-from provd.domain.provisioning.disk_options import DEFAULT_LVM
 from provd.domain.provisioning.profile import Repositories
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
@@ -130,18 +129,13 @@ class SystemReader:
         address = host.options.address
         server_type = self.profiles.server_types.of(host)
         configured = set()
-        root_size = None
         own = network.static_address(old)
         servers = {*network.dns_servers(old), *([str(own.dns)] if own and network.dns_servers(old) else ())}
         if address is not None and str(address.dns) not in servers:
             configured.add("etc/resolv.conf")
         if server_type is not None and server_type.zfs.arc_max is not None:
             configured.add("etc/modprobe.d/zfs.conf")
-        if host.layout is not None and (server_type is None or server_type.lvm == DEFAULT_LVM):
-            root_size = host.layout.lvm.maxroot
-        plan = RestorePlan(
-            old, restore, self.profiles.of(host), frozenset(configured), root_size, archive_room
-        )
+        plan = RestorePlan(old, restore, self.profiles.of(host), frozenset(configured), archive_room)
         if plan.is_clean and self.needs_free_repository(host):
             return evolve(plan, profile=evolve(plan.profile, repositories=Repositories.NO_SUBSCRIPTION))
         return plan

@@ -2,19 +2,22 @@
 
 from collections.abc import Iterator, Sequence
 
+from provd.baremetal.installer.sizes import inherits_sizes
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.inspection import have_similar_sizes
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.disks.contents import LUKS
 from provd.domain.failures import NoPlan
-from provd.domain.provisioning.disk_options import options_key
+from provd.domain.provisioning.disk_options import LvmOptions, options_key
+from provd.domain.provisioning.disk_sizes import NewDisk, fitted
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.local_storage import (
     LOCAL_STORAGES,
 )
 from provd.domain.text.wording import listed
+from provd.host_os.system_disk import size
 from provd.provisioning.preflight.checks.storage import how_to_restrict
 from provd.provisioning.preflight.facts import RebuildFacts
 
@@ -63,9 +66,25 @@ def layout(facts: RebuildFacts) -> Check | None:
         )
     if old is None:
         return None
+    sizes = list(_new_sizes(facts, old, plan))
     if changed := list(changes(old, plan)):
-        return warning("layout", " ".join(changed))
-    return ok("layout", f"{facts.name} keeps {listed(list(kept(old, plan)))}.")
+        return warning("layout", " ".join([*changed, *sizes]))
+    return ok("layout", " ".join([f"{facts.name} keeps {listed(list(kept(old, plan)))}.", *sizes]))
+
+
+def _new_sizes(facts: RebuildFacts, old: Layout, plan: InstallPlan) -> Iterator[str]:
+    """Yield a sentence on the sizes that the system gets on a larger disk, if it may get one."""
+    if plan.disk_options is None or not inherits_sizes(old, facts.server_type, plan.filesystem):
+        return
+    disk = NewDisk.selected(facts.disk_selection, old)
+    new = fitted(plan.disk_options, old, disk)
+    if facts.choices.is_move or (not disk.size and facts.choices.is_replacement):
+        yield "If the new disk is larger, the system also uses the added space."
+    elif isinstance(new, LvmOptions) and disk.size and new.maxroot and new != plan.disk_options:
+        pool = f", and the thin pool up to {size(new.maxvz)}" if new.maxvz else ""
+        yield f"On this disk, the root volume gets up to {size(new.maxroot)}{pool}."
+    elif disk.size and new != plan.disk_options:
+        yield f"On this disk, the system gets {size(new.hdsize or disk.size)}."
 
 
 def _how_to_choose(facts: RebuildFacts) -> str:

@@ -83,6 +83,7 @@ def parse_layout(values: Mapping[str, str], disks: Sequence[Disk]) -> Layout:
         timezone=_valid(parse_timezone, zone),
         filesystem=filesystem if filesystem in RAIDS else None,
         disks=tuple(stable_name(disk, disks) or disk.device for disk in system),
+        disk_size=min((disk.size for disk in system), default=0),
         bios={"bios": True, "uefi": False}.get(values.get("FIRMWARE", "")),
         unhealthy=_unhealthy(values.get("POOL", ""), system),
     )

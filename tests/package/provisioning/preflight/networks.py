@@ -26,7 +26,7 @@ def system(short=PLAIN, address=STATIC, files=()):
 
 
 def facts_of(old, address=STATIC, *, runs=True, restore=Restore.ESSENTIALS):
-    plan = RestorePlan(old, restore, NO_PROFILE, frozenset(), None, 0)
+    plan = RestorePlan(old, restore, NO_PROFILE, frozenset(), 0)
     return evolve(
         options(address=address),
         plan=evolve(GOOD.plan, address=address, management_nic=None),
