@@ -106,6 +106,8 @@ class GuestMigration:
                 await remember(guest, target)
             elif await has_stayed(guest):
                 refusals[guest.vmid, target] = failure
+                message = f"{guest.label} could not migrate to {target}: {failure}"
+                await context.report(Event.GUEST_MOVES, message, Level.WARNING)
             else:
                 raise _not_migrated(guest, f"{target}: {failure}")
 

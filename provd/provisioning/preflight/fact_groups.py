@@ -11,6 +11,7 @@ from provd.domain.baremetal.power import PowerDriver
 from provd.domain.baremetal.processors import Processor
 from provd.domain.checks import Check
 from provd.domain.cluster.config_backup import ConfigBackup
+from provd.domain.cluster.traffic_networks import TrafficNetwork
 from provd.domain.cluster.untested import Untested
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import FinalBackupPlan
@@ -266,6 +267,8 @@ class NewNodeFacts:
 
     others: OtherNodes | None = None
     """None if it joins no cluster, or provd cannot read that."""
+    networks: Sequence[TrafficNetwork] | NoAnswer = ()
+    """The networks for migration and replication. They are read for each new system, also that of a node."""
     compares: bool = False
     """Whether it joins a cluster, which may not exist yet."""
     gets_free_repository: bool = False

@@ -28,7 +28,7 @@ class NewNodeReader:
     used_names: UsedNames
 
     async def add_to(self, facts: RebuildFacts, password: Secret | None) -> RebuildFacts:
-        """Return `facts` with `new_node`. A node, or a host that gets an old system back, is not compared."""
+        """Return `facts` with `new_node`. A node, or a host with an old system, only gets its `networks`."""
         host = facts.host
         new = NewNodeFacts()
         if facts.cluster_node is None and facts.restoration.plan is None:
@@ -37,6 +37,8 @@ class NewNodeReader:
             # A host that stays out of the cluster needs a free address too.
             if isinstance(survey := facts.lookup.survey, Survey):
                 new = await self._with_cluster(new, facts, survey, password)
+        if facts.rest is not None and facts.rest.nodes and not facts.choices.is_move:
+            new = evolve(new, networks=await self.other_nodes.traffic_networks(facts.name, password))
         read = self.systems.store.read
         if current := read(lambda db: inspections.current(db, host.id)):
             new = evolve(new, inspection=current[1])

@@ -10,13 +10,16 @@ import trio
 from attrs import frozen
 
 from provd.domain.cluster.cluster import Guest, Node
+from provd.domain.cluster.traffic_networks import TrafficNetwork
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.provisioning.node_settings import NodeSettings, OtherNodes
 from provd.domain.text.secrets import Secret
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.api.responses import rows
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.cluster.survey import AT_ONCE
+from provd.proxmox.read.cluster.traffic import read_traffic_networks
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import read_guests
 from provd.proxmox.read.node.settings import read_node_settings
@@ -58,6 +61,18 @@ class OtherNodesReader:
             api = await self.connection.api_client(password, avoid={name})
             await each(read_by_api, [guest for guest in guests if guest.status != "unknown"])
         return configs
+
+    async def traffic_networks(
+        self, name: str, password: Secret | None
+    ) -> Sequence[TrafficNetwork] | NoAnswer:
+        """Return the networks that the datacenter's options prescribe, or why they are unknown."""
+        with trio.move_on_after(READ_SECONDS):
+            try:
+                api = await self.connection.api_client(password, avoid={name})
+                return await read_traffic_networks(api.get)
+            except ClusterFailed as exc:
+                return NoAnswer(str(exc))
+        return NoAnswer(f"no response within {READ_SECONDS:.0f} s")
 
     async def read(
         self,

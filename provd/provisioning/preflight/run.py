@@ -44,6 +44,7 @@ from provd.provisioning.preflight.checks import (
     secure_boot,
     server_type,
     storage,
+    traffic,
     way_back,
     workload,
 )
@@ -119,6 +120,7 @@ CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (
     new_node.lease,
     new_node.subnet,
     network.links,
+    traffic.migration_network,
     identity.nodeid,
     storage.guest_storage,
     storage.unusable_storage,

@@ -319,7 +319,7 @@ def links(facts: RebuildFacts) -> Check | None:
         return unknown("links", "provd could not read the corosync links of the cluster.")
     wanted = corosync_links(facts.rest, names)
     try:
-        planned, addresses = _planned_addresses(facts)
+        planned, addresses = planned_addresses(facts)
     except Invalid as exc:
         return blocked("links", f"The network of the profile does not fit: {exc}.", advice="Correct it.")
     chosen = assign(wanted, addresses)
@@ -348,7 +348,7 @@ def links(facts: RebuildFacts) -> Check | None:
     return ok("links", f"The host has an address for each corosync link.{hosts}", evidence)
 
 
-def _planned_addresses(facts: RebuildFacts) -> tuple[Sequence[IPInterface], Sequence[HostAddress]]:
+def planned_addresses(facts: RebuildFacts) -> tuple[Sequence[IPInterface], Sequence[HostAddress]]:
     """Return the addresses that the new system sets up, and its candidates for the corosync links.
 
     Raises `Invalid` if the network of the profile does not fit.

@@ -1,0 +1,33 @@
+"""What provd reads to tell whether a node is ready for guests."""
+
+from functools import partial
+from ipaddress import ip_address
+
+import pytest
+
+from provd.domain.errors import ClusterFailed
+from provd.proxmox.read.cluster import traffic
+from provd.proxmox.read.node.settings import get_with_pvesh
+
+
+async def test_the_api_and_pvesh_report_the_same_networks(pve):
+    by_api = await traffic.read_traffic_networks(pve.api.get)
+    assert by_api == await traffic.read_traffic_networks(partial(get_with_pvesh, pve.nodes[1].run))
+
+
+async def test_a_node_lists_its_address(pve):
+    node = pve.nodes[1]
+    assert ip_address(node.address) in await traffic.read_addresses(node.run)
+
+
+async def test_a_healthy_node_can_use_its_storages(pve):
+    node = pve.nodes[1]
+    get = partial(get_with_pvesh, node.run)
+    assert await traffic.read_inactive_storages(get, node.name) == []
+    assert node.name in (await traffic.read_storage_users(get))["local"]
+
+
+async def test_a_failed_reply_is_no_empty_list(pve):
+    node = pve.nodes[1]
+    with pytest.raises(ClusterFailed):
+        await traffic.read_inactive_storages(partial(get_with_pvesh, node.run), "nobody")
