@@ -32,7 +32,9 @@ from provd.provisioning.rebuild.steps import (
     start_infrastructure,
     temporary_key,
 )
+from provd.provisioning.rebuild.steps.readiness import CHECK_READINESS
 from provd.provisioning.rebuild.steps.release import RELEASE_FOR_REBUILD
+from provd.provisioning.rebuild.steps.root_volume import GROW_ROOT
 from provd.provisioning.rebuild.steps.start_infrastructure import needing_uplink
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 
@@ -54,6 +56,7 @@ SAVE_AND_DRAIN = (
 
 BEFORE_JOIN = (
     clock.SET_CLOCK.unless(is_manual_install),
+    GROW_ROOT,
     needing_uplink(restore.PACKAGES),
     restore.FILES,
     restore.NETWORK,
@@ -78,6 +81,7 @@ AFTER_JOIN = (
     gpu.CHECK_GPU,
     restore.COMPARE,
     other_nodes.COMPARE_NODES,
+    CHECK_READINESS,
 )
 
 RETURN_TO_SERVICE = (

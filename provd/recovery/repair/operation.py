@@ -25,6 +25,7 @@ from provd.operations.definition import Definition, Phase
 from provd.operations.step import Situation, Step
 from provd.provisioning.rebuild.steps import gpu, offline_install, restore, set_up, start_infrastructure
 from provd.provisioning.rebuild.steps.other_nodes import TAKE_REPOSITORY
+from provd.provisioning.rebuild.steps.root_volume import GROW_ROOT
 from provd.provisioning.rebuild.steps.start_infrastructure import needing_uplink
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 from provd.proxmox.access import ClusterAccess
@@ -48,6 +49,7 @@ REPAIRS = (
     replace_steps.REVOKE_KEYS,
     replace_steps.SHARE_KEY,
     start_infrastructure.POSTPONE,
+    GROW_ROOT,
     needing_uplink(restore.PACKAGES),
     restore.FILES,
     restore.NETWORK,
