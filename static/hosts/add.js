@@ -146,7 +146,8 @@ wireForm("add-form", async () => {
   if (checks.some(({ name }) => name === "subnet") && !byId("add-anyway").checked) {
     throw new Problem(0, "Correct the address, or confirm that you want to use it anyway.");
   }
-  if (!byId("add-network").hidden && !wanted.network_like) throw new Problem(0, "Tick “Use this network”. Without it, the host cannot join the cluster.");
+  const lacksLink = checks.some(({ name, result }) => name === "links" && result !== "warning");
+  if (lacksLink && !byId("add-network").hidden && !wanted.network_like) throw new Problem(0, "Tick “Use this network”. Without it, the host cannot join the cluster.");
   const operation = await post(`${path}/install`, wanted);
   location.assign(`/ops/${operation.id}`);
 });

@@ -39,6 +39,7 @@ from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.needs_live_system import LiveImages, without_inspection
 from provd.provisioning.preflight.checks.membership import other_node
+from provd.provisioning.preflight.checks.traffic import asks_for_network
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import run_checks
 from provd.provisioning.rebuild.start import RebuildRequest, RebuildStarter
@@ -188,7 +189,7 @@ class MachineAdder:
             ),
         )
         checks = [check for check in run_checks(facts).checks if not _is_answered(check)]
-        if facts.profile.network is None and any(check.name == "links" and check.blocks for check in checks):
+        if facts.profile.network is None and any(map(asks_for_network, checks)):
             with suppress(Invalid):  # The check has other advice.
                 network = await propose_network(self.systems, facts)
         proposed = self.draft(host, inspection, follows_nodes=request.filesystem is not None).plan
