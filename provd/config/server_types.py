@@ -230,7 +230,7 @@ class ServerTypes:
 
     @property
     def scripts(self) -> Path:
-        """The directory with the owner's own scripts."""
+        """The directory with the owner's own scripts. A profile cannot name any other file."""
         return self.path.with_name("scripts")
 
     def use_stored(self, stored: Mapping[str, ServerType]) -> None:

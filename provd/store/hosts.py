@@ -203,7 +203,8 @@ def set_machine(db: Db, host_id: HostId, mac: Mac) -> None:
     No other host may have that MAC.
     """
     db.execute(
-        "UPDATE hosts SET memory_mib = NULL, replaced_mac = nullif(coalesce(replaced_mac, mac), ?) WHERE id = ?",
+        """UPDATE hosts SET memory_mib = NULL, replaced_mac = nullif(coalesce(replaced_mac, mac), ?)
+            WHERE id = ?""",
         (str(mac), host_id),
     )
     set_mac(db, host_id, mac)

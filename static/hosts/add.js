@@ -77,8 +77,12 @@ function showPlan(rows) {
   showPlanOrNote();
 }
 
-function showWarnings({ checks = [], untested = [], network, plan = [] }) {
+// The blank disks that the plan shows for new data pools.
+let poolDisks = [];
+
+function showWarnings({ checks = [], untested = [], network, plan = [], pool_disks: shown = [] }) {
   showPlan(plan);
+  poolDisks = shown;
   if (network) {
     byId("add-network-like").value = network.like;
     setText(byId("add-network-like").labels[0], `Use this network. ${network.message}`);
@@ -141,6 +145,7 @@ wireForm("cancel-inspection-form", async () => {
 
 wireForm("add-form", async () => {
   const wanted = request();
+  const seenDisks = String(poolDisks);
   // A quick user may not have seen the warning yet.
   const checks = await check(wanted);
   if (checks.some(({ name }) => name === "subnet") && !byId("add-anyway").checked) {
@@ -148,6 +153,7 @@ wireForm("add-form", async () => {
   }
   const lacksLink = checks.some(({ name, result }) => name === "links" && result !== "warning");
   if (lacksLink && !byId("add-network").hidden && !wanted.network_like) throw new Problem(0, "Tick “Use this network”. Without it, the host cannot join the cluster.");
-  const operation = await post(`${path}/install`, wanted);
+  if (String(poolDisks) !== seenDisks) throw new Problem(0, "The plan now has the disks of a data pool. Check them, and press Install again.");
+  const operation = await post(`${path}/install`, { ...wanted, pool_disks: poolDisks });
   location.assign(`/ops/${operation.id}`);
 });

@@ -102,9 +102,11 @@ case "$*" in
         for disk in $(ls "$imported"); do
             case "$*" in *guid*) printf '%s\\t' "$(cksum <"$disk/data" | cut -d ' ' -f 1)";; esac
             echo "$(cat "$disk/name")"
-        done;;
+        done | uniq;;
     import)
         for disk in $(grep -ls zfs_member */kind | cut -d / -f 1); do
+            ! cmp -s "$disk/data" "${previous:-}/data" || continue # The other half of a mirror.
+            previous="$disk"
             [ -e "$imported/$disk" ] || echo "   pool: $(cat "$disk/name")
      id: $(cksum <"$disk/data" | cut -d ' ' -f 1)
   state: ONLINE

@@ -219,6 +219,8 @@ def install(
     what = f"{request['hostname']} with {system['label']}" if system else request["hostname"]
     erased = "; ".join(f"{describe_disk(disk)}: {contents(disk)}" for disk in disks)
     plan = f"This installs {what}. The machine is {found['machine']}. It erases {erased}."
+    if report["pool_disks"]:
+        plan += f" It uses the blank disks {', '.join(report['pool_disks'])} for data."
     if dry_run:
         click.echo(plan, err=True)
         if any(
@@ -229,6 +231,7 @@ def install(
         return
     confirm_plan(plan, yes)
     try:
+        request |= chosen_fields({"pool_disks": report["pool_disks"]})
         started = client.post(path, request, returns=views.OperationView)
     except Blocked as refusal:  # Its advice is that of a rebuild, and names the fields of the API.
         of_plan = {check["name"]: check for check in report["checks"] if check["result"] == "blocked"}

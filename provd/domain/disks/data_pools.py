@@ -70,11 +70,16 @@ def _plan(
             return PoolPlan(storage, chosen, f"{disk.described} is {use}. {OTHER_DISKS}")
         if not disk.blank:
             return PoolPlan(storage, chosen, not_blank(disk, in_words(disk.contents or ()) or "unknown data"))
-    certain = [name for name in storage.disks or () if form_of(name) in (NameForm.SERIAL, NameForm.LINK)]
+    certain = [name for name in storage.disks or () if is_certain(name)]
     open_choices = [disk for disk in chosen if not any(is_called(disk, name) for name in certain)]
     return PoolPlan(
         storage, chosen, "", tuple(stable_name(disk, every) or disk.device for disk in open_choices)
     )
+
+
+def is_certain(name: str) -> bool:
+    """Whether a disk's name has its serial number, so that it needs no confirmation."""
+    return form_of(name) in (NameForm.SERIAL, NameForm.LINK)
 
 
 def not_blank(disk: Disk, contents: str) -> str:

@@ -9,6 +9,7 @@ Source of the tables: the Proxmox installer, 8.4 to 9.2.
 
 import re
 from collections import Counter
+from collections.abc import Mapping
 
 from attrs import field, frozen
 

@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from functools import partial
-from pathlib import Path
 
 import trio
 from attrs import frozen
@@ -31,11 +30,6 @@ class HostProfiles:
     """Looks up the profile that applies to a host."""
 
     server_types: ServerTypes
-
-    @property
-    def scripts(self) -> Path:
-        """The directory with the operator's own scripts. A profile cannot name any other file."""
-        return self.server_types.path.with_name("scripts")
 
     def of(self, host: Host) -> Profile:
         """Return a host's current profile: its own settings on top of its server type's, if it has one.

@@ -6,11 +6,11 @@ from attrs import frozen
 
 from provd.domain.baremetal.gpus import GpuReport, parse_gpu_report
 from provd.domain.errors import ProfileFailed
+from provd.domain.provisioning.drift import Drift
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.profile.steps import SetupStep
-from provd.host_os.scripts import HELPERS, Run, cause, run_script
+from provd.host_os.scripts import Run, read_script, run_script
 from provd.proxmox.read.node.machine import DESCRIBE_GPUS
-from provd.proxmox.ssh.shell import shell
 
 # `missing LINE` prints the arguments for the IOMMU that a kernel command line lacks. GRUB's settings are
 # shell code. systemd-boot gets /etc/kernel/cmdline, which systems on ext4 or xfs lack.
@@ -100,18 +100,16 @@ def gpu_step() -> SetupStep:
     return SetupStep(
         title="IOMMU and vfio",
         take=lambda run: run_script(run, _FIND + _APPLY),
+        compare=_drift,
         advice="Check /etc/default/grub.d and /etc/kernel/cmdline on the host",
         seconds=600,
     )
 
 
-async def gpu_differences(run: Run) -> list[tuple[str, str, str]]:
-    """Return the setting, the old and the new value of all that `gpu_step` would change. It only reads.
-
-    An empty old value means that it is not set. Raises `ProfileFailed`.
-    """
-    rows = (line.split("\t") for line in await _lines(run, _FIND + _COMPARE))
-    return [(row[0], one_line(row[1]), row[2]) for row in rows if len(row) == 3]
+async def _drift(run: Run) -> list[Drift]:
+    """Return all that `gpu_step` would change. It only reads. Raises `ProfileFailed`."""
+    rows = (line.split("\t") for line in (await read_script(run, _FIND + _COMPARE)).splitlines())
+    return [Drift(row[0], one_line(row[1]), row[2]) for row in rows if len(row) == 3]
 
 
 @frozen(kw_only=True)
@@ -129,7 +127,8 @@ class Passthrough:
 
 async def read_passthrough(run: Run) -> Passthrough:
     """Read the state of a node's IOMMU, and the drivers of its GPUs. Raises `ProfileFailed`."""
-    values = dict(line.partition("=")[::2] for line in await _lines(run, DESCRIBE_GPUS + _READ))
+    output = await read_script(run, DESCRIBE_GPUS + _READ)
+    values = dict(line.partition("=")[::2] for line in output.splitlines())
     if (report := parse_gpu_report(values.get("gpus"))) is None:
         raise ProfileFailed("it did not list its PCI devices")
     off = re.search(r"(?<!\S)(intel_|amd_)?iommu=off\b", values.get("cmdline", ""))
@@ -140,11 +139,3 @@ async def read_passthrough(run: Run) -> Passthrough:
         awaits_reboot="awaits_reboot" in values,
         report=report,
     )
-
-
-async def _lines(run: Run, script: str) -> list[str]:
-    """Run a script on the node, and return the lines that it prints. Raises `ProfileFailed`."""
-    done = await run(shell(HELPERS + script))
-    if done.exit_status != 0:
-        raise ProfileFailed(cause(done))
-    return done.stdout.splitlines()

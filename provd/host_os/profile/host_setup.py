@@ -14,6 +14,7 @@ from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.host_os.profile import own_script, steps
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.data_pools import DataPools
+from provd.host_os.profile.gpu import gpu_step
 from provd.host_os.profile.steps import SetupStep
 from provd.host_os.scripts import Run
 from provd.proxmox.admin import ClusterAdmin
@@ -62,9 +63,11 @@ class HostSetup:
             else (),
         )
         found = [*steps.steps_of(profile), *(steps.storage_step(storage, pools) for storage in storages)]
+        if (server_type := self.profiles.server_types.of(host)) is not None and server_type.gpu:
+            found.append(gpu_step())
         if profile.script:
             environment = own_script.environment_of(host, profile.variables)
-            script = steps.script_step(self.profiles.scripts / profile.script, environment)
+            script = steps.script_step(self.profiles.server_types.scripts / profile.script, environment)
             found.append(evolve(script, take=partial(self._run_script, script, operation_id)))
         return found
 

@@ -8,11 +8,12 @@ from collections.abc import Sequence
 from provd.domain.errors import Invalid, ProfileFailed
 from provd.domain.provisioning.drift import Drift
 from provd.domain.provisioning.network import Interface, find_management, interfaces_file
-from provd.domain.provisioning.profile import Acme, Profile
+from provd.domain.provisioning.profile import Acme, Profile, Repositories
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os import scripts
 from provd.host_os.restore.interfaces import stanzas
 from provd.host_os.scripts import Run, read_script
+from provd.host_os.sources import preview_sources
 
 LONGEST_VALUE = 1000
 
@@ -60,6 +61,21 @@ async def dns(run: Run, servers: Sequence[str]) -> list[Drift]:
 async def ntp(run: Run, servers: Sequence[str]) -> list[Drift]:
     found = _differs("time servers", await _lines(run, _NTP), servers)
     return found or await _interrupted(run, "time servers", "ntp")
+
+
+async def repositories(run: Run, wanted: Repositories, key: str | None) -> list[Drift]:
+    """Compare the repositories and the subscription key. The differences do not show a key."""
+    setting = "package repositories"
+    sources = await preview_sources(run, wanted)
+    found = []
+    if sources.would_change:
+        old = f"{wanted}, but not for each entry" if sources.repository == wanted else sources.repository
+        found.append(Drift(setting, old, wanted))
+    if key and key not in (status := await read_script(run, "pvesubscription get")):
+        found.append(
+            Drift("subscription key", "another one" if "key:" in status else "", "that of the profile")
+        )
+    return found or await _interrupted(run, setting, "repositories")
 
 
 async def packages(run: Run, profile: Profile) -> list[Drift]:

@@ -159,6 +159,9 @@ def steps_of(profile: Profile) -> Iterator[SetupStep]:
         yield SetupStep(
             title="package repositories",
             take=script(scripts.REPOSITORIES, profile.repositories, profile.subscription_key or ""),
+            compare=partial(
+                settings_drift.repositories, wanted=profile.repositories, key=profile.subscription_key
+            ),
             advice="A reinstalled server has a new server ID: reissue its subscription key in Proxmox's shop"
             if profile.subscription_key
             else "Check that the host can reach the repositories",

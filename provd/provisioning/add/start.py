@@ -25,6 +25,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.install_plan import InstallPlan, parse_filesystem, parse_raid
+from provd.domain.provisioning.plan_rows import PlanRowView
 from provd.domain.text.printable import Prose
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.operations.runner import Operations
@@ -35,12 +36,14 @@ from provd.provisioning.add.install_choices import (
     with_sources_of,
 )
 from provd.provisioning.add.network_proposal import NetworkProposal, propose_network
+from provd.provisioning.add.new_pools import can_confirm, new_pools, pool_warnings
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.needs_live_system import LiveImages, without_inspection
 from provd.provisioning.preflight.checks.membership import other_node
 from provd.provisioning.preflight.checks.traffic import asks_for_network
 from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.profile_rows import profile_rows
 from provd.provisioning.preflight.run import run_checks
 from provd.provisioning.rebuild.start import RebuildRequest, RebuildStarter
 from provd.proxmox.access import ClusterAccess
@@ -49,6 +52,7 @@ from provd.store.baremetal import identities, inspections
 from provd.store.cluster import node_machines
 from provd.store.database import Db
 from provd.store.host_changes import AppState, Change
+from provd.store.host_os import data_pools
 
 WRITE_SECONDS = 20.0
 
@@ -78,6 +82,8 @@ class InstallRequest:
     """Your consent to the parts that were not tested on real systems, as for a rebuild."""
     network_like: str = ""
     """The node whose network the host gets in its profile, as a dry run has proposed in `network`."""
+    pool_disks: tuple[str, ...] = ()
+    """Your consent to data pools on these blank disks, as a dry run has listed them."""
 
 
 @frozen
@@ -86,6 +92,9 @@ class InstallCheck:
 
     plan: InstallPlan | None
     """None: a check says why there is none."""
+    profile: Sequence[PlanRowView]
+    pool_disks: Sequence[str]
+    """The disks of new pools that the profile does not name by their serial numbers."""
     checks: Sequence[Check]
     """Those that are not OK."""
     network: NetworkProposal | None
@@ -193,9 +202,12 @@ class MachineAdder:
             with suppress(Invalid):  # The check has other advice.
                 network = await propose_network(self.systems, facts)
         proposed = self.draft(host, inspection, follows_nodes=request.filesystem is not None).plan
+        pools = new_pools(facts.profile, inspection, request.disks)
         return InstallCheck(
             with_sources_of(proposed, facts.plan) if isinstance(facts.plan, InstallPlan) else None,
-            [check for check in checks if check.result is not Result.OK],
+            list(profile_rows(facts, pools)),
+            [key for plan in pools.values() for key in plan.to_confirm if can_confirm(key)],
+            [*(check for check in checks if check.result is not Result.OK), *pool_warnings(pools)],
             network,
         )
 
@@ -247,15 +259,19 @@ class MachineAdder:
         try:
             if request.new_cluster is None:
                 wanted = RebuildRequest(force=request.force, accept_untested=request.accept_untested)
-                return await self.rebuilds.start(host_id, wanted, by)
-            new = ClusterRequest(
-                name=request.new_cluster, hosts=(host_id,), subscription=request.subscription
-            )
-            return (await self.creator.start(new, by))[0]
+                operation = await self.rebuilds.start(host_id, wanted, by)
+            else:
+                new = ClusterRequest(
+                    name=request.new_cluster, hosts=(host_id,), subscription=request.subscription
+                )
+                operation = (await self.creator.start(new, by))[0]
         except ProvdError:
             with trio.move_on_after(WRITE_SECONDS, shield=True):
                 await self.app_state.change(lambda change: _restore(change, host, identity))
             raise
+        if confirmed := list(filter(can_confirm, request.pool_disks)):
+            await self.app_state.store.write(lambda db: data_pools.confirm(db, operation.id, confirmed))
+        return operation
 
     def _prepare(
         self,

@@ -9,6 +9,7 @@ from provd.domain.failures import NoPlan
 from provd.domain.provisioning.plan_rows import PlanRowView, plan_rows
 from provd.provisioning.preflight.checks.network import kept_address
 from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.profile_rows import profile_rows
 
 
 def rebuild_rows(facts: RebuildFacts) -> Sequence[PlanRowView]:
@@ -21,4 +22,4 @@ def rebuild_rows(facts: RebuildFacts) -> Sequence[PlanRowView]:
         return []
     if not facts.addressing.address_choice.is_wish and (address := kept_address(facts)) is not None:
         plan = evolve(plan, address=address, sources={**plan.sources, "address": OLD_SYSTEM})
-    return plan_rows(plan)
+    return [*plan_rows(plan), *profile_rows(facts)]

@@ -243,7 +243,7 @@ class RestorationReader:
         """Return why the script of the host's profile cannot be read. Empty if it can, or there is none."""
         try:
             if facts.profile.script:
-                await own_script.read(self.old_system.profiles.scripts / facts.profile.script)
+                await own_script.read(self.old_system.profiles.server_types.scripts / facts.profile.script)
         except ProfileFailed as exc:
             return str(exc)
         return ""

@@ -67,6 +67,8 @@ class InstallCheckView(TypedDict):
     """None: a check says what is wrong with the request."""
     plan: Sequence[PlanRowView]
     """The values of the installation, each with its source."""
+    pool_disks: Sequence[str]
+    """The blank disks of new data pools that the profile does not name. To confirm them, send them back."""
     checks: Sequence[PreflightCheckView]
     """Those that are not OK. `subnet` is about an address outside the network of the inspection."""
     untested: Sequence[Untested]
@@ -147,7 +149,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             network = checked.network
             return {
                 "system": _system_view(RootSystem.of(checked.plan)) if checked.plan is not None else None,
-                "plan": plan_rows(checked.plan) if checked.plan is not None else [],
+                "plan": [*plan_rows(checked.plan), *checked.profile] if checked.plan is not None else [],
+                "pool_disks": checked.pool_disks,
                 "checks": [preflight_check_view(check) for check in checked.checks],
                 "untested": untested_parts(checked.checks),
                 "network": {"like": network.node, "message": network.message} if network else None,

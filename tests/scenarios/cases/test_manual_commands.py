@@ -12,6 +12,7 @@ import pytest
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from provd.admin.manual.pages import chapters, pages
 from scenarios.cases.building import build_case
+from scenarios.cases.manual_commands import commands_of, first_missing
 from scenarios.cases.terminal import Terminal
 from scenarios.cases.three_nodes import HOMELAB
 from support.daemon.command import Answer
@@ -39,26 +40,6 @@ RUNS = (
 PROMPT = re.compile(r"(?m)(\[[^][]*\]|root@pam):(?: (.*))?$")
 
 
-def commands_of(page):
-    for block in re.findall(r"```console\n(.*?)```", pages()[page].text, re.DOTALL):
-        for part in re.split(r"(?m)^\$ provd ", block.replace("192.168.1.", "127.77.1."))[1:]:
-            yield part.partition("\n")[::2]
-
-
-def simplified(text):
-    return re.sub(r"\d+", "0", " ".join(text.split()))
-
-
-def first_missing(shown, printed):
-    """Return the first part of the manual's output that was not printed in its order, or None."""
-    rest = simplified(printed)
-    for part in filter(None, map(simplified, re.split(r"…|\n", shown))):
-        _, found, rest = rest.partition(part)
-        if not found:
-            return part
-    return None
-
-
 async def prepare(terminal, page):
     site = terminal.site
     if page == "getting-started":
@@ -74,10 +55,10 @@ async def prepare(terminal, page):
 
 
 def test_each_tutorial_and_how_to_has_commands_that_run():
-    """Other tests run those of `two-files` and `inventory`. `by-hand` has the commands of Proxmox VE."""
+    """Other tests run those of `two-files`, `inventory` and `homelab-in-git`. `by-hand` has Proxmox VE's."""
     teaching = {page.name for title in ("Tutorials", "How-tos") for page in chapters()[title]}
     with_commands = {page for page in pages() if any(commands_of(page))}
-    assert with_commands == {page for run in RUNS for page in run}
+    assert with_commands == {page for run in RUNS for page in run} | {"homelab-in-git"}
     assert teaching - with_commands == {"two-files", "inventory", "by-hand"}
 
 

@@ -11,8 +11,7 @@ from provd.domain.operations import Kind
 from provd.domain.steps import Idle
 from provd.domain.text.wording import listed
 from provd.host_os.profile.apply import HostProfiles
-from provd.host_os.profile.gpu import Passthrough, gpu_step, read_passthrough
-from provd.host_os.profile.steps import SetupStep
+from provd.host_os.profile.gpu import Passthrough, read_passthrough
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step
 
@@ -26,13 +25,10 @@ def _wants_gpu(context: Context) -> bool:
     return server_type is not None and server_type.gpu
 
 
-async def plan_gpu_setup(context: Context) -> list[SetupStep]:
-    """Return the setup steps for the host's `gpu: true`, and add their check to the operation's plan."""
-    if not _wants_gpu(context):
-        return []
-    if context.operation.kind is not Kind.REPAIR:  # A repair only repeats a check that has failed.
+async def plan_check(context: Context) -> None:
+    """Add the check to the plan if the host has `gpu: true`. A repair only repeats one that has failed."""
+    if _wants_gpu(context) and context.operation.kind is not Kind.REPAIR:
         await context.include(NAME)
-    return [gpu_step()]
 
 
 def _drivers(report: GpuReport) -> str:
@@ -131,4 +127,4 @@ def _is_still_due(situation: Situation) -> bool:
 
 
 CHECK_GPU = Step(name=NAME, title="Check GPU passthrough", do=_check_gpu, when=_is_still_due)
-"""`plan_gpu_setup` adds it to a plan, because the host's type can change until then."""
+"""`plan_check` adds it to a plan, because the host's type can change until then."""

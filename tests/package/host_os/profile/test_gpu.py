@@ -12,7 +12,7 @@ from provd.domain.baremetal.hardware import Hardware, differences
 from provd.domain.errors import Incomplete, ProfileFailed
 from provd.domain.provisioning.profile import Profile
 from provd.host_os.profile.apply import HostProfiles
-from provd.host_os.profile.gpu import gpu_differences, gpu_step
+from provd.host_os.profile.gpu import gpu_step
 from provd.host_os.profile.steps import steps_of
 from provd.provisioning.rebuild.steps.gpu import CHECK_GPU
 from provd.proxmox.read.node.machine import DESCRIBE_GPUS
@@ -88,6 +88,10 @@ def test_unknown_gpus_are_no_change_of_hardware():
     assert [*differences(unknown, with_card), *differences(with_card, unknown)] == []
     assert list(differences(with_card, without)) == ["missing GPU NVIDIA 10de:2684"]
     assert list(differences(without, with_card)) == ["new GPU NVIDIA 10de:2684"]
+
+
+async def gpu_differences(run):
+    return [(drift.setting, drift.old, drift.new) for drift in await gpu_step().compare(run)]
 
 
 @pytest.mark.parametrize(
