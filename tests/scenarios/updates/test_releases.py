@@ -21,6 +21,8 @@ async def test_a_newer_node_restarts_after_the_update_of_the_other_and_despite_o
             state.ceph_errors = ["AUTH_INSECURE_SERVICE_KEY_TYPE", *state.ceph_mutes]
         (world.cluster.machine_root("pve2") / "var/lib/ceph/mon/ceph-pve2").mkdir(parents=True)
         offer_updates(older.root, [("pve-manager", "9.1.4", PROFILES["pve93"].version)])
+        copied = older.root / "etc/apt/sources.list.d/provd-no-subscription.sources"
+        copied.write_text("URIs: http://download.proxmox.com/debian/ceph-squid\nSuites: trixie\n")
         before = places(world)
         path = f"/api/hosts/{host['id']}/restart"
         body = {"restart_guests": True}
@@ -30,7 +32,10 @@ async def test_a_newer_node_restarts_after_the_update_of_the_other_and_despite_o
         assert commands == ["host update pve3 --no-restart"] * 2, problems["guests"]["message"]
         assert problems["ceph"]["message"].endswith(": AUTH_INSECURE_SERVICE_KEY_TYPE.")
 
+        assert "ceph-squid" in copied.read_text()
         done = await provd(*commands[0].split(), "-y", "--wait", config=world.lab.configuration)
+        assert "ceph-squid" not in copied.read_text()
+        assert "download.proxmox.com/debian/ceph-squid" in copied.with_name("ceph.sources").read_text()
         assert done.status == 0, done.err
         said = await world.messages(await run(world, path, body))
         assert places(world) == before
