@@ -142,6 +142,7 @@ exit 0
 """
 # The machine's `thin-pools` names others than the installer's. Without `volumes`, it has a large disk.
 _LVS = """\
+case "$*" in *"lv_size,vg_size,vg_free pve/root") exec echo "  103079215104 347892350976 17179869184";; esac
 case "$*" in pve/*)
     [ "$(findmnt -n -o FSTYPE /)" != zfs ] || exit 5
     { cat "$PROVD_ROOT/../thin-pools" 2>/dev/null || echo pve/data; } | grep -qx "$*"
