@@ -63,7 +63,6 @@ if TYPE_CHECKING:
     from provd.web.hosts.checked_hosts import CheckedHosts as CheckedHosts
     from provd.web.hosts.declared_hosts import HostChangeView as HostChangeView
     from provd.web.hosts.declared_hosts import PlanView as PlanView
-    from provd.web.hosts.edit import EditedHostView as EditedHostView
     from provd.web.hosts.host_views import DelayView as DelayView
     from provd.web.hosts.inventory import InventoryRequestsView as InventoryRequestsView
     from provd.web.hosts.machine_questions import MachineView as MachineView

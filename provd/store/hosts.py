@@ -160,8 +160,15 @@ def set_options(db: Db, host_id: HostId, options: HostOptions) -> None:
 
 
 def save_declared(db: Db, host: Host) -> None:
-    """Store the options of `host` after its owner has changed them."""
+    """Store the options of `host` after its owner has changed them.
+
+    A learned address that applies again is no request to move an installed node.
+    """
+    old = get(db, host.id)
     set_options(db, host.id, host.options)
+    is_learned = host.declared.address is None and host.options.address != old.options.address
+    if is_learned and old.state is not State.REGISTERED:
+        use_address(db, host.id, old.state_since)
     db.execute(
         "UPDATE hosts SET declared = ?, learned = ? WHERE id = ?",
         (options_to_json(host.declared), options_to_json(host.learned), host.id),
@@ -211,9 +218,14 @@ def set_machine(db: Db, host_id: HostId, mac: Mac) -> None:
 
 
 def declared_as(db: Db, mac: Mac, hostname: str | None) -> Host | None:
-    """Return the host of this name whose machine `mac` was replaced, or else the host with that MAC."""
-    row = db.execute(f"{_LISTED} AND hostname = ? AND replaced_mac = ?", (hostname, str(mac))).fetchone()
-    return _host_from_row(row) if row is not None else next(iter(find_by_mac(db, [mac])), None)
+    """Return the host with this MAC, or the one whose machine with that MAC was replaced.
+
+    If there are both, the name decides.
+    """
+    rows = db.execute(f"{_LISTED} AND replaced_mac = ?", (str(mac),))
+    moved = [host for host in map(_host_from_row, rows) if hostname in (None, host.hostname)]
+    present = find_by_mac(db, [mac])
+    return next(iter([*moved, *present] if hostname else [*present, *moved]), None)
 
 
 def forget_replaced_mac(db: Db, host_id: HostId) -> None:
@@ -377,6 +389,8 @@ def sightings(db: Db, replaced: HostId | None = None) -> list[Sighting]:
 @lru_cache(maxsize=ROWS_KNOWN)
 def _host_from_row(row: sqlite3.Row) -> Host:
     options, declared, learned = (options_from_json(row[name]) for name in ("options", "declared", "learned"))
+    if row["address_used_at"] is not None:
+        learned = evolve(learned, address=options.address)
     return from_row(
         row,
         Host,

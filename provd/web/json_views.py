@@ -7,7 +7,7 @@ in the API's documentation.
 import json
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime
-from typing import Annotated, TypedDict
+from typing import Annotated, NotRequired, TypedDict
 
 import attrs
 
@@ -111,6 +111,8 @@ class HostView(TypedDict):
     """Its last operations, newest last."""
     health: NodeHealthView | None
     """null: provd has not seen it in the cluster."""
+    notes: NotRequired[Sequence[str]]
+    """Only in the response to an edit: what follows from its new server type, and what does not."""
 
 
 class LeftoverView(TypedDict):

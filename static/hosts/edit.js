@@ -17,10 +17,9 @@ export function wireEdit(id) {
     for (const name of ["hostname", "mac", "server_type", "serial", "boot_mode"].filter(changed)) request[name] = fields[name];
     if (changed("disks")) request.disks = fields.disks.split("\n").map((line) => line.trim()).filter(Boolean);
     const parts = ["cidr", "gateway", "dns"];
-    if (parts.some((name) => changed(`address.${name}`))) {
-      if (fields["address.cidr"].trim()) request.address = Object.fromEntries(parts.map((name) => [name, fields[`address.${name}`].trim()]));
-      else request.dhcp = true;
-    }
+    const address = Object.fromEntries(parts.map((name) => [name, fields[`address.${name}`].trim()]));
+    if (opened["address.cidr"] && !address.cidr) request.dhcp = true;
+    else if (parts.some((name) => address[name] !== opened[`address.${name}`])) request.address = address;
     const { hostname, notes } = await post(`/api/hosts/${id}/edit`, request);
     // Dialogs that the page keeps have the old name.
     if (hostname !== opened.hostname) return location.reload();

@@ -69,7 +69,7 @@ def edit(
     found = client.host(host)
     if address:
         body["address"] = cast("Json", found["options"].get("address") or {}) | address
-    edited = client.post(f"/api/hosts/{found['id']}/edit", body, returns=views.EditedHostView)
+    edited = client.post(f"/api/hosts/{found['id']}/edit", body, returns=views.HostView)
     if output == "json":
         print_json(edited)
     else:

@@ -104,3 +104,20 @@ def split(host: Host) -> tuple[HostOptions, HostOptions]:
 def replaced(host: Host) -> list[str]:
     """Return the names of the declared settings that an operation has replaced since."""
     return [name for name in settings_of(host.declared) if name in differences(host.declared, host.options)]
+
+
+def with_learned(host: Host, learned: HostOptions) -> Host:
+    """Return the host with those options from another provd that it lacks. Disks bring their file system."""
+    applied = settings_of(host.options)
+    has_system = any(name in applied for name in _SYSTEM)
+    taken = {
+        name: value for name, value in settings_of(learned).items() if not (has_system and name in _SYSTEM)
+    }
+    return evolve(host, options=options_of(taken | applied))
+
+
+def unheeded(host: Host, learned: HostOptions) -> list[str]:
+    """Return the quoted names of the `learned` settings in a file that neither apply nor are overridden."""
+    named = settings_of(host.declared)
+    changed = differences(learned, host.options)
+    return [f"`{name}`" for name in settings_of(learned) if name in changed and name not in named]

@@ -10,14 +10,16 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from attrs import evolve, frozen
 
+from provd.baremetal.power.passwords import without_passwords
 from provd.config.server_types import ServerTypes
 from provd.domain.baremetal.identity import best_label
 from provd.domain.errors import Conflict, Problem, Refused
 from provd.domain.hosts import Host, HostOptions
-from provd.domain.provisioning.declared_options import replaced, split
+from provd.domain.provisioning.declared_options import replaced, split, unheeded
+from provd.domain.text.wording import listed
 from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
-from provd.provisioning.hosts.server_type import range_notes
+from provd.provisioning.hosts.server_type import type_notes
 from provd.store import hosts
 from provd.store.baremetal import identities
 from provd.store.database import Db
@@ -130,9 +132,11 @@ class DeclaredHosts:
 
         A host without a name gets none of the `used` ones.
         """
+        for current in hosts.find_by_mac(change.db, [wanted.mac for wanted in definitions]):
+            hosts.forget_replaced_mac(change.db, current.id)
         known = (hosts.declared_as(change.db, wanted.mac, wanted.hostname) for wanted in definitions)
-        listed = {host.id for host in known if host is not None}
-        unlisted = [host.hostname for host in hosts.everyone(change.db) if host.id not in listed]
+        defined = {host.id for host in known if host is not None}
+        unlisted = [host.hostname for host in hosts.everyone(change.db) if host.id not in defined]
         names = used | {definition.hostname for definition in definitions if definition.hostname}
         given = [part for definition in definitions for part in (definition.options, definition.learned)]
         allocator = Allocator(change.db, names, given)
@@ -155,8 +159,6 @@ class DeclaredHosts:
                 f"{host.hostname} has moved to the machine {host.mac}. Update `mac` and `serial` in the file."
             )
             wanted = evolve(wanted, serial=None)
-        elif host is not None:
-            hosts.forget_replaced_mac(change.db, host.id)
         before = flatten(_described(change.db, host, options=host.options)) if host is not None else {}
         try:
             if host is None:
@@ -169,11 +171,16 @@ class DeclaredHosts:
         fields = list(differences(before, flatten(_described(change.db, after, options=after.options))))
         notes += [
             f"{after.hostname} keeps the option `{name}` that an operation has given it in place of the "
-            "file's. Export the hosts to see it, and edit the host to change it."
+            "file's. An export shows it. For the file's value, apply the file once without that option."
             for name in replaced(after)
         ]
-        if host is not None and host.server_type != after.server_type:
-            notes += range_notes(self.server_types, after)
+        if ignored := unheeded(after, without_passwords(wanted.learned)):
+            notes.append(
+                f"{after.hostname} does not have the {listed(ignored)} under `learned` in the file. To set a "
+                "value, write it under `options`. Otherwise export the hosts again."
+            )
+        if host is not None:
+            notes += type_notes(self.server_types, host, after)
         return HostChange(hostname=after.hostname, is_new=host is None, fields=fields, notes=notes)
 
 

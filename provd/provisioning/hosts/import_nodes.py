@@ -18,6 +18,7 @@ from provd.domain.errors import ClusterFailed, Conflict, Invalid, OutsideFailed,
 from provd.domain.hosts import Host, HostOptions, Mac, MachineNeeds, parse_hostname
 from provd.domain.lifecycle import Fact, State
 from provd.domain.provisioning import kernel_workarounds
+from provd.domain.provisioning.declared_options import declare, without_system
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.profile import Repositories
 from provd.host_os.profile.current_settings import read_current_settings
@@ -156,11 +157,18 @@ class NodeImporter:
         return skipped
 
     def _replace_placeholder_type(self, change: Change, *, server_type: str, by: str) -> None:
-        """Give `server_type` to each imported host that still has the placeholder type and was never used."""
+        """Give `server_type` to each imported host that still has the placeholder type and was never used.
+
+        If the type names disks, they replace the host's single system disk.
+        """
+        has_raid = self.server_types.current[server_type].has_raid
         for host in hosts.everyone(change.db):
             if awaits_type(change.db, self.server_types, host):
-                wanted = HostDefinition(mac=host.mac, server_type=server_type, options=host.declared)
-                self.registry.update(change, host, wanted, by, Allocator(change.db))
+                if has_raid and len(host.options.disks or ()) == 1:
+                    hosts.save_declared(change.db, without_system(declare(host, {"disks": None})))
+                current = hosts.get(change.db, host.id)
+                wanted = HostDefinition(mac=host.mac, server_type=server_type, options=current.declared)
+                self.registry.update(change, current, wanted, by, Allocator(change.db))
 
     async def _remember_imported(self, cluster: Cluster) -> None:
         """Store which current nodes have or had a host, so that a removed host is not imported automatically.

@@ -15,7 +15,13 @@ from provd.domain.cluster.recognition import recognize
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, parse_hostname, parse_reason
 from provd.domain.lifecycle import BOOTS, Boots
-from provd.domain.provisioning.declared_options import declare, differences, options_of, settings_of
+from provd.domain.provisioning.declared_options import (
+    declare,
+    differences,
+    options_of,
+    settings_of,
+    with_learned,
+)
 from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.server_type import IMPORTED, awaits_type, with_type
 from provd.provisioning.hosts.used_names import UsedNames
@@ -138,6 +144,8 @@ class HostRegistry:
         new = declare(host, differences(host.declared, without_passwords(wanted.options)))
         if wanted.server_type != host.server_type:
             new = self._change_type(change, new, wanted.server_type, by, allocator)
+        if operations.last_kind(change.db, host.id) is None:
+            new = with_learned(new, without_passwords(wanted.learned))
         host = self._save(change, host, new, wanted.options, by)
         identity = identities.get(change.db, host.id)
         if wanted.serial is not None and not identity.is_confirmed_as(wanted.serial):

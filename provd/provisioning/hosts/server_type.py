@@ -1,6 +1,6 @@
 """Chooses the server type of a host, and what follows from a change of it."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from attrs import evolve
 
@@ -12,6 +12,7 @@ from provd.domain.errors import Invalid
 from provd.domain.hosts import Host, Mac
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.declared_options import without_system
+from provd.domain.text.wording import listed
 from provd.provisioning.hosts.allocator import Allocator
 from provd.store import operations
 from provd.store.database import Db
@@ -38,27 +39,34 @@ def awaits_type(db: Db, server_types: ServerTypes, host: Host) -> bool:
 def with_type(db: Db, server_types: ServerTypes, host: Host, key: str, allocator: Allocator) -> Host:
     """Return the host with the existing server type `key`, and with an address of its range if it needs one.
 
-    The disks of a RAID replace the single system disk of a host that awaits its type.
+    A host that awaits its type loses its single system disk only if the type cannot work with one.
     """
     old = server_types.of(host)
     new = server_types.current[key]
-    if new.has_raid and len(host.options.disks or ()) == 1 and awaits_type(db, server_types, host):
+    needs_several = len(new.disks or ()) > 1 or new.raid not in (None, "raid0")
+    if needs_several and len(host.options.disks or ()) == 1 and awaits_type(db, server_types, host):
         host = without_system(host)
     host = allocator.readdressed(host, old.addresses if old is not None else None, new.addresses)
     return evolve(host, server_type=key)
 
 
-def range_notes(server_types: ServerTypes, host: Host) -> list[str]:
-    """Return a sentence if the host keeps an address outside the range of its server type."""
+def type_notes(server_types: ServerTypes, old: Host, host: Host) -> Iterator[str]:
+    """Yield a sentence for each consequence of a changed server type that its owner may not expect."""
     server_type = server_types.of(host)
-    pool = server_type.addresses if server_type is not None else None
+    if server_type is None or old.server_type == host.server_type:
+        return
+    if old.options.disks and not host.options.disks:
+        yield (
+            f"A rebuild now installs {host.hostname} on the disks of the server type {host.server_type}, "
+            f"instead of {listed(old.options.disks)}."
+        )
+    pool = server_type.addresses
     ip = host.options.address.cidr.ip if host.options.address is not None else host.ip
-    if pool is None or ip is None or ip in pool or host.options.dhcp:
-        return []
-    return [
-        f"{host.hostname} keeps {ip}, which is outside the range of the server type {host.server_type} "
-        f"({pool.first.ip} to {pool.last}). To change that, give the host another address."
-    ]
+    if pool is not None and ip is not None and ip not in pool and not host.options.dhcp:
+        yield (
+            f"{host.hostname} keeps {ip}, which is outside the range of the server type {host.server_type} "
+            f"({pool.first.ip} to {pool.last}). To change that, give the host another address."
+        )
 
 
 def default_server_type(server_types: ServerTypes) -> str | None:

@@ -158,7 +158,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.patch("/hosts/<id:host_id>")
     @endpoint
     async def configure_host(host_id: HostId, body: OptionsRequest) -> HostView:
-        """Replace the options of a host.
+        """Replace the options of a host. It keeps a learned address and disks unless you name others.
 
         Boot options apply from the next PXE boot, the others from the next rebuild.
         """

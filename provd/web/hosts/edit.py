@@ -1,21 +1,14 @@
 """The API that edits a host."""
 
-from collections.abc import Sequence
-
 from quart import Blueprint, g
 
 from provd.domain.hosts import HostId
 from provd.parts import Parts
 from provd.provisioning.hosts.edit import HostEdit, HostEditor
-from provd.provisioning.hosts.server_type import range_notes
+from provd.provisioning.hosts.server_type import type_notes
 from provd.web.hosts.host_views import single_host_view
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import HostView
-
-
-class EditedHostView(HostView):
-    notes: Sequence[str]
-    """What the host keeps although its new server type has something else."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -24,7 +17,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @routes.post("/api/hosts/<id:host_id>/edit")
     @endpoint
-    async def edit_host(host_id: HostId, body: HostEdit) -> EditedHostView:
+    async def edit_host(host_id: HostId, body: HostEdit) -> HostView:
         """Change the name, MAC address, type, address, disks or boot mode of an idle host.
 
         Nothing changes on the machine before its next rebuild. A cluster node cannot be renamed.
@@ -38,8 +31,8 @@ def blueprint(parts: Parts) -> Blueprint:
         )
         if body.hostname is not None or body.mac is not None:
             await parts.proxmox.node_machines.refresh()
+        old = parts.app_state.host(host_id)
         host = await editor.edit(host_id, body, g.actor)
-        notes = range_notes(parts.server_types, host) if body.server_type else []
-        return {**single_host_view(parts, host), "notes": notes}
+        return {**single_host_view(parts, host), "notes": [*type_notes(parts.server_types, old, host)]}
 
     return routes

@@ -66,6 +66,10 @@ def test_a_node_loses_nothing_by_default(tmp_path, visit, browser_errors):
         expect(page.locator("#edit-hostname + [role=alert]")).to_contain_text("pve3")
         dialog.get_by_label("Name", exact=True).fill("pve3")
         dialog.get_by_label("Server type").select_option("gpu-node")
+        dialog.get_by_label("DNS server").fill("192.0.2.1")  # Without an address, that does not mean DHCP.
+        dialog.get_by_role("button", name="Save").click()
+        expect(dialog.locator("fieldset [role=alert]").first).to_be_visible()
+        dialog.get_by_label("DNS server").fill("")
         dialog.get_by_role("button", name="Save").click()
         expect(dialog).to_be_hidden()
         assert lab.call("GET", f"/api/hosts/{host['id']}")["server_type"] == "gpu-node"

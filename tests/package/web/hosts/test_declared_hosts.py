@@ -7,10 +7,11 @@ from unittest.mock import ANY
 import pytest
 
 from package.web.page_lab import get, host_in, register
-from provd.domain.hosts import HostId
+from provd.domain.hosts import HostId, Mac
 from provd.domain.lifecycle import State
 from provd.parts import Parts
 from provd.store import hosts, operations
+from provd.store.database import now
 from provd.store.host_options import options_from_json
 from provd.web.app import create_app
 
@@ -164,7 +165,7 @@ async def test_an_export_does_not_undo_a_later_move(parts: Parts) -> None:
     await learn(parts, disks=["OLD1"])
     [exported] = await export(parts)
     await learn(parts, disks=["NEW1"])
-    assert await apply(parts, exported) == {"plan": ANY, "changes": [], "unlisted": [], "notes": []}
+    assert await apply(parts, exported) == {"plan": ANY, "changes": [], "unlisted": [], "notes": [ANY]}
 
     named = BARE | {"options": {"disks": ["NEW1"]}}
     assert (await apply(parts, named))["changes"] == []
@@ -175,6 +176,50 @@ async def test_an_export_does_not_undo_a_later_move(parts: Parts) -> None:
     assert await export(parts) == [BARE | {"options": {"disks": ["NEW2"]}}]
     await send(parts, "POST", "/edit", {"disks": ["NEW1"]})
     assert await options(parts) == {"disks": ["NEW1"]}
+
+
+async def test_the_advice_for_a_replaced_option_works(parts: Parts) -> None:
+    named = BARE | {"options": {"timezone": "UTC"}}
+    await apply(parts, named)
+    await learn(parts, timezone="Europe/Berlin")
+    assert "apply the file once without that option" in (await apply(parts, named))["notes"][0]
+    await apply(parts, BARE)
+    assert (await apply(parts, named))["notes"] == []
+    assert await options(parts) == {"timezone": "UTC"}
+
+
+async def test_an_edit_under_learned_is_not_dropped_in_silence(parts: Parts) -> None:
+    await apply(parts, BARE | {"learned": LEARNED})
+    [note] = (await apply(parts, BARE | {"learned": LEARNED | {"address": OTHER_ADDRESS}}))["notes"]
+    assert "does not have the `address` under `learned`" in note
+    followed = BARE | {"learned": LEARNED, "options": {"address": OTHER_ADDRESS}}
+    assert (await apply(parts, followed))["notes"] == []
+    assert (await options(parts))["address"] == OTHER_ADDRESS
+
+
+@pytest.mark.parametrize("is_seen", [True, False])
+async def test_a_file_without_an_address_never_asks_to_move_a_node(parts: Parts, is_seen: bool) -> None:
+    """The owner has moved the node by hand, and has told provd with an edit."""
+    host_id = HostId(1)
+    await apply(parts, BARE | {"learned": LEARNED})
+    await parts.store.write(lambda db: hosts.set_state(db, host_id, State.READY, now()))
+    await send(parts, "POST", "/edit", {"address": OTHER_ADDRESS})
+    if is_seen:
+        await parts.store.write(lambda db: hosts.use_address(db, host_id, now()))
+    await apply(parts, BARE)
+    assert (await options(parts))["address"] == (OTHER_ADDRESS if is_seen else LEARNED["address"])
+    assert parts.app_state.host(host_id).address_used_at is not None
+
+
+async def test_an_entry_without_a_name_follows_its_node_to_another_machine(parts: Parts) -> None:
+    nameless = {name: BARE[name] for name in ("mac", "server_type")}
+    moved = nameless | {"mac": "02:00:00:00:77:01"}
+    await apply(parts, nameless)
+    await parts.store.write(lambda db: hosts.set_machine(db, HostId(1), Mac(moved["mac"])))
+    plan = await apply(parts, nameless)
+    assert (plan["changes"], len(plan["notes"])) == ([], 1)
+    await apply(parts, nameless, moved)
+    assert len(await export(parts)) == 2
 
 
 @pytest.mark.parametrize(
@@ -215,6 +260,14 @@ async def test_another_provd_learns_from_the_export(parts: Parts) -> None:
     assert await export(parts) == [definition]
 
 
+async def test_a_host_that_is_there_already_learns_what_it_lacks(parts: Parts) -> None:
+    await apply(parts, BARE)
+    await learn(parts, disks=["OWN1"])
+    await apply(parts, BARE | {"learned": LEARNED | {"power": [{"driver": "wake-on-lan"}]}})
+    expected = {"address": LEARNED["address"], "disks": ["OWN1"], "power": [{"driver": "wake-on-lan"}]}
+    assert await options(parts) == expected
+
+
 async def test_dhcp_and_an_address_exclude_each_other(parts: Parts) -> None:
     await apply(parts, BARE | {"options": {"dhcp": True, "address": OTHER_ADDRESS}}, status=422)
 
@@ -233,3 +286,22 @@ async def test_another_type_gives_its_range_or_says_why_not(parts: Parts) -> Non
     [note] = (await apply(parts, BARE | {"server_type": "rack"}, query="dry_run=true"))["notes"]
     assert "pve1 keeps 192.0.2.99, which is outside the range of the server type rack" in note
     assert (await send(parts, "POST", "/edit", {"server_type": "rack"}))["notes"] == [note]
+
+
+@pytest.mark.parametrize("disks", [["/dev/sda"], ["/dev/sda", "/dev/sdb"]])
+async def test_an_imported_node_keeps_its_disk_unless_its_type_needs_several(
+    parts: Parts, disks: list[str]
+) -> None:
+    values = {"display_name": "Rack", "boot_disk": "/dev/sda", "hostname_prefix": "r"}
+    rack = values | {"filesystem": "zfs", "disks": disks, "raid": f"raid{len(disks) - 1}"}
+    await parts.admin.settings.change(
+        {"server_types.rack": rack, "server_types.imported": values}, by="a test"
+    )
+    await apply(parts, BARE | {"server_type": "imported", "learned": {"disks": ["OWN1"]}})
+    await parts.store.write(lambda db: hosts.set_state(db, HostId(1), State.READY, now()))
+    edited = await send(parts, "POST", "/edit", {"server_type": "rack"})
+    if len(disks) == 1:
+        assert (edited["options"], edited["notes"]) == ({"disks": ["OWN1"]}, [])
+    else:
+        assert edited["options"] == {}
+        assert "instead of OWN1" in edited["notes"][0]
