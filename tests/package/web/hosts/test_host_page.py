@@ -303,6 +303,7 @@ async def test_the_checks_decide_what_to_confirm(
         "message": verdict,
         "disks": ["/dev/sda"],
         "serials": [],
+        "plan": [],
         "steps": [],
         "forecast": None,
         "drain": False,
