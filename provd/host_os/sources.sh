@@ -45,8 +45,10 @@ own_ceph="/debian/ceph-$initial"
 chosen_ceph="$own_ceph"
 [ -z "$(installed ceph-base)" ] || chosen_ceph=/debian/ceph-
 
-# Only the entry for the installed release moves out of provd's file, unless another file has it too.
+# The entry for the installed release moves out of provd's file, unless another file has it too.
+# So does the only entry of a node with Ceph's daemons.
 if grep -qs '^URIs:.*/debian/ceph-' "$free"; then
+    active "$free" | grep -q /debian/ceph- || own_ceph="$chosen_ceph"
     others="$(active "$free" | grep -v '//enterprise\.proxmox\.com/')" awk -v own="$own_ceph" -v mark="$mark" '
         function field(name) {
             return match($0, "(^|\n)" name ": *[^ \n]+") ? value(substr($0, RSTART, RLENGTH)) : ""

@@ -8,6 +8,7 @@ from attrs import frozen
 
 from provd.domain.cluster.cluster import Storage
 from provd.domain.disks.contents import RUNNING_SYSTEM
+from provd.domain.disks.names import BY_ID
 from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.disk_sizes import GIB, LARGEST_RESERVE, ROUNDING
@@ -68,7 +69,8 @@ def unused_space(name: str, machine: Machine, free: float, storages: Sequence[St
     if tail + free < max(LARGEST_RESERVE + 4, disk / 10):
         return
     devices = [device for device, held in machine.contents.items() if RUNNING_SYSTEM in held]
-    commands = [_grow_partition(quote(device), kind) for device in devices if tail]
+    links = {disk.device: disk.links[0] for disk in machine.identity.disks if disk.links}
+    commands = [_grow_partition(links.get(device, device), kind) for device in devices if tail]
     commands += _use_space(layout, on_group)
     yield (
         f"{size(tail + free)} of the {size(disk)} on the system disk of {name} are unused. "
@@ -77,9 +79,15 @@ def unused_space(name: str, machine: Machine, free: float, storages: Sequence[St
 
 
 def _grow_partition(device: str, kind: str) -> str:
-    """Return the command that extends the system partition to the end of its disk."""
-    command = f"echo ,+ | sfdisk --no-reread --no-tell-kernel -N 3 {device} && partx -u {device}"
-    return f"{command} && pvresize {device}{'p' * device[-1].isdigit()}3" if kind == "lvm" else command
+    """Return the command that extends the system partition to the end of its disk.
+
+    A link from /dev/disk/by-id means the same disk after a reboot.
+    """
+    command = (
+        f"echo ,+ | sfdisk --no-reread --no-tell-kernel -N 3 {quote(device)} && partx -u {quote(device)}"
+    )
+    partition = device + ("-part3" if device.startswith(BY_ID) else "p3" if device[-1].isdigit() else "3")
+    return f"{command} && pvresize {quote(partition)}" if kind == "lvm" else command
 
 
 def _use_space(layout: Layout, on_group: Sequence[Storage]) -> list[str]:
@@ -89,8 +97,8 @@ def _use_space(layout: Layout, on_group: Sequence[Storage]) -> list[str]:
     if layout.filesystem == "btrfs":
         return [f"btrfs filesystem resize {number}:max /" for number in range(1, len(layout.disks) + 1)]
     # The rest is for the metadata of the thin pool.
-    if layout.lvm.maxvz:
-        return ["lvextend --extents +95%FREE pve/data"]
     if pool := next((storage.thinpool for storage in on_group if storage.thinpool not in ("", "data")), ""):
         return [f"lvcreate --type thin-pool --extents 95%FREE --name {quote(pool)} pve"]
+    if layout.lvm.maxvz:
+        return ["lvextend --extents +95%FREE pve/data"]
     return ["lvextend --resizefs --extents +100%FREE pve/root"]

@@ -1,7 +1,7 @@
 """The GPUs of a machine, with the PCI IDs that a profile's `pci_passthrough` takes."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from itertools import groupby
 
 from attrs import frozen
@@ -36,7 +36,7 @@ class Gpu:
     """A graphics card or an integrated GPU."""
 
     functions: tuple[PciFunction, ...]
-    """Everything in its PCI slot. The display controller is first."""
+    """Everything of its vendor in its PCI slot. The display controller is first."""
 
     @property
     def address(self) -> str:
@@ -88,8 +88,13 @@ def parse_gpu_report(line: object) -> GpuReport | None:
         )
         drivers[address] = found["driver"]
     slots = groupby(functions.values(), key=lambda function: function.address.partition(".")[0])
-    gpus = (Gpu(tuple(sorted(slot, key=lambda function: function.kind != _DISPLAY))) for _, slot in slots)
-    return GpuReport(tuple(gpus), drivers)
+    return GpuReport(tuple(_gpu_in(slot) for _, slot in slots), drivers)
+
+
+def _gpu_in(slot: Iterable[PciFunction]) -> Gpu:
+    """Return the GPU in a slot. An integrated one shares that with USB controllers of the board."""
+    functions = sorted(slot, key=lambda function: function.kind != _DISPLAY)
+    return Gpu(tuple(function for function in functions if function.id[:4] == functions[0].id[:4]))
 
 
 def parse_gpus(line: object) -> tuple[Gpu, ...] | None:

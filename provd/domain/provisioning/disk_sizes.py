@@ -51,14 +51,14 @@ def fitted(options: DiskOptions, old: Layout, disk: NewDisk) -> DiskOptions:
         if is_smaller and isinstance(options, LvmOptions) and (options.swapsize or 0) > disk.size / 8:
             return evolve(options, swapsize=None)
         return options
-    hdsize = (
-        round(options.hdsize + disk.size - before, 2) if options.hdsize and before and disk.size else None
-    )
+    if options.hdsize and not (before and disk.size):  # What the owner has left free is unknown.
+        return options
+    hdsize = round(options.hdsize + disk.size - before, 2) if options.hdsize else None
     if not isinstance(options, LvmOptions) or options.maxroot is None:
         return evolve(options, hdsize=hdsize)
     space = _space(options.hdsize or before_or_least, before_or_least)
     new_space = _space(hdsize or disk.size, disk.size) if disk.size else 0
-    volumes = _grown(options, space, new_space, is_measured=bool(before or options.hdsize))
+    volumes = _grown(options, space, new_space, is_measured=bool(before))
     return evolve(volumes, hdsize=hdsize)
 
 
@@ -74,6 +74,8 @@ def _grown(old: LvmOptions, space: float, new_space: float, *, is_measured: bool
     is_usual = abs(root - usual) < ROUNDING
     if not new_space:
         reserve = round(free + max(root - usual, 0), 2)
+        if reserve > LARGEST_RESERVE + ROUNDING:  # On a smaller disk, it would leave no room for the pool.
+            return old
         return evolve(old, maxroot=None if is_usual else root, maxvz=None, minfree=reserve)
     if is_usual:
         root = max(root, _usual_root(new_space - swap))

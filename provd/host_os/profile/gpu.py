@@ -33,16 +33,18 @@ grub_arguments() (
     echo $GRUB_CMDLINE_LINUX $GRUB_CMDLINE_LINUX_DEFAULT
 )
 in_grub="$(grub_arguments)" || exit
-for_grub="$(missing "$in_grub")" for_cmdline=
+for_grub="$(missing "$in_grub")" for_cmdline= in_cmdline=
 if [ -f "$cmdline" ]; then
     in_cmdline="$(head -n 1 "$cmdline")" || exit
     for_cmdline="$(missing "$in_cmdline")"
 fi
+off="$(printf %s "$in_grub $in_cmdline" | grep -owE '(intel_|amd_)?iommu=off' | head -n 1)"
+obstacle="${off:+the kernel gets $off. Remove that from the profile or boot loader, if the machine allows it}"
 """
 
 _COMPARE = """\
 present() { printf %s "$1" | tr ' \\t' '\\n\\n' | grep -E '^(intel_|amd_)?iommu=' | xargs; }
-row() { printf '%s\\t%s\\t%s\\n' "$@"; }
+row() { printf '%s\\t%s\\t%s\\t%s\\n' "$@" "$obstacle"; }
 [ "$loaded" = "$vfio" ] || row 'vfio modules' "$loaded" "$vfio"
 [ -z "$for_grub" ] || row 'IOMMU arguments of GRUB' "$(present "$in_grub")" "$words"
 [ -z "$for_cmdline" ] || row 'IOMMU arguments in /etc/kernel/cmdline' "$(present "$in_cmdline")" "$words"
@@ -51,6 +53,7 @@ row() { printf '%s\\t%s\\t%s\\n' "$@"; }
 
 # The profile's kernel arguments stay last, where their own step puts them: they win, and it finds no change.
 _APPLY = """\
+[ -z "$obstacle" ] || { echo "$obstacle" >&2; exit 1; }
 until_done gpu
 mkdir -p "${modules%/*}" "${grub%/*}"
 if [ "$loaded" != "$vfio" ]; then
@@ -109,7 +112,7 @@ def gpu_step() -> SetupStep:
 async def _drift(run: Run) -> list[Drift]:
     """Return all that `gpu_step` would change. It only reads. Raises `ProfileFailed`."""
     rows = (line.split("\t") for line in (await read_script(run, _FIND + _COMPARE)).splitlines())
-    return [Drift(row[0], one_line(row[1]), row[2]) for row in rows if len(row) == 3]
+    return [Drift(row[0], one_line(row[1]), row[2], row[3]) for row in rows if len(row) == 4]
 
 
 @frozen(kw_only=True)

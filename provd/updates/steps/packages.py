@@ -25,7 +25,7 @@ from provd.host_os.apt.run import (
     update_progress,
     wait_for_apt,
 )
-from provd.host_os.sources import set_sources
+from provd.host_os.sources import preview_sources, set_sources
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.store.updates import pending as updates
@@ -85,18 +85,24 @@ async def _check(context: Context) -> str:
 
 
 async def _correct_sources(context: Context) -> None:
-    """Take Ceph's entry out of provd's file, where it can bring another release. Raises `UpdateFailed`."""
+    """Take Ceph's entry out of provd's file, where it can bring another release. Raises `UpdateFailed`.
+
+    Nobody has confirmed a scheduled update, so that one only warns.
+    """
+    is_scheduled = update_progress(context).is_scheduled
     try:
         with trio.fail_after(ANSWER_SECONDS):
-            has_changed = await set_sources(context.run)
+            is_due = is_scheduled and (await preview_sources(context.run, None)).would_change
+            has_changed = not is_scheduled and await set_sources(context.run)
     except (ProfileFailed, trio.TooSlowError) as exc:
         why = str(exc) or f"no response within {duration(ANSWER_SECONDS)}"
         raise UpdateFailed(f"provd could not check the package sources of {context.node}: {why}") from exc
+    place = f"provd-no-subscription.sources on {context.node}"
+    if is_due:
+        message = f"{place} overrides Ceph's own repository file. An update that you start corrects that"
+        await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
     if has_changed:
-        message = (
-            f"took Ceph's repository out of provd-no-subscription.sources on {context.node}. "
-            "It keeps getting updates of the release of Ceph that it has"
-        )
+        message = f"took Ceph's repository out of {place}. Ceph's own file now decides on its release"
         await context.report(Event.UPDATE_NOTE, message)
 
 

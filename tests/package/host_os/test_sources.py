@@ -97,6 +97,11 @@ async def test_a_node_with_daemons_keeps_the_release_that_its_owner_has_named(tm
     assert await change(node, Repositories.NO_SUBSCRIPTION) == {f"ceph-tentacle {FREE}"}
 
 
+async def test_a_node_with_daemons_keeps_its_only_entry(tmp_path, suite):
+    node = old_node(tmp_path, suite, "tentacle", "ceph-base 19.2.3-pve1", "ceph-common 19.2.3-pve1")
+    assert await change(node, None) == {f"ceph-tentacle {FREE}"}
+
+
 @pytest.mark.parametrize(
     ("version", "by_pveceph", "expected"),
     [

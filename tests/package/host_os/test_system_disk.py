@@ -3,6 +3,7 @@
 import pytest
 from attrs import evolve
 
+from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.identity import Identity
 from provd.domain.cluster.cluster import Storage
 from provd.domain.disks.contents import RUNNING_SYSTEM
@@ -41,6 +42,14 @@ def test_much_unused_space_comes_with_its_command(layout, free, command):
 def test_a_thin_pool_that_the_cluster_expects_gets_the_space():
     storage = Storage(id="fast", kind="lvmthin", pool="pve", thinpool="guests")
     assert "`lvcreate --type thin-pool --extents 95%FREE --name guests pve`" in said(NO_POOL, 300, storage)
+    assert said(THIN, 300, storage) == said(NO_POOL, 300, storage)
+
+
+def test_the_command_names_the_disk_so_that_it_holds_after_a_reboot():
+    link = "/dev/disk/by-id/ata-SSD_S1"
+    identity = Identity(disks=(Disk(device="/dev/sda", links=(link,)),))
+    [text] = unused_space("pve2", Machine(identity, {"/dev/sda": [RUNNING_SYSTEM]}, layout=SHORT), 0, ())
+    assert f"-N 3 {link} && partx -u {link} && pvresize {link}-part3 " in text
 
 
 def test_space_with_a_purpose_needs_no_word():

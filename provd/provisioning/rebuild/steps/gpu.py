@@ -75,8 +75,11 @@ def _problem(found: Passthrough, wanted: Collection[str], node: str) -> str:
 
 
 def _without_vfio(report: GpuReport, wanted: Collection[str]) -> list[str]:
-    """Return those of the `wanted` PCI IDs that belong to a GPU, and that vfio-pci does not hold."""
-    functions = (function for gpu in report.gpus for function in gpu.functions)
+    """Return those of the `wanted` PCI IDs that belong to a GPU, and that vfio-pci does not hold.
+
+    A card's USB controller does not count: its driver loads first, and lets go of it when a guest starts.
+    """
+    functions = (part for gpu in report.gpus for part in gpu.functions if part.kind in ("display", "audio"))
     return sorted(
         {part.id for part in functions if part.id in wanted and report.drivers[part.address] != VFIO}
     )

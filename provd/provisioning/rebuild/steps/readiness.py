@@ -26,6 +26,11 @@ MOUNT_SECONDS = (2, 8, 20, 30)
 _ON_OWN_DISKS = ("lvm", "lvmthin", "zfspool")
 """The types of storage that need no time, unless they are shared."""
 
+_FIND_FIRST = (
+    "Its disks may still hold data: import or mount what `zpool import`, `vgs` and `lsblk -f` show. "
+    "Only if the node has never had it, create it there"
+)
+
 
 async def _own_storages(context: Context) -> Sequence[Storage]:
     if not context.services.access.joins(context.host):
@@ -78,7 +83,7 @@ async def _storages(context: Context) -> list[str]:
     nodes = [other.name for other in (await context.services.admin.cluster(context.password)).nodes]
     sentences = []
     for storage in (storage for storage in await _own_storages(context) if storage.id in failing):
-        remedy = "Let its server accept this node" if failing[storage.id].shared else "Create it there"
+        remedy = "Let its server accept this node" if failing[storage.id].shared else _FIND_FIRST
         others = listed(sorted(users[storage.id] - {node}))
         sentences.append(
             f"The storage {storage.id} works on {others}, but is inactive on {node}, so guests and jobs that "

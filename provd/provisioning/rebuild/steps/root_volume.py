@@ -7,7 +7,7 @@ from provd.baremetal.installer.sizes import inherits_sizes
 from provd.domain.activity import Event
 from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.disk_options import LvmOptions
-from provd.domain.provisioning.disk_sizes import NewDisk, fitted
+from provd.domain.provisioning.disk_sizes import ROUNDING, NewDisk, fitted
 from provd.domain.steps import Idle
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.scripts import run_script
@@ -43,6 +43,8 @@ async def _grow(context: Context) -> str:
         why = str(exc) or "it took too long"
         message = f"could not grow the root volume of {context.node}: {why}. Check `lvs` on the host"
         raise context.incomplete(Event.PROFILE_FAILED, message) from exc
+    if group.root + gained < old.lvm.maxroot - ROUNDING:
+        return f"there is only room for {size(group.root + gained)} of the former {size(old.lvm.maxroot)}"
     return f"it has {size(group.root + gained)}" if gained else Idle("it has its size")
 
 

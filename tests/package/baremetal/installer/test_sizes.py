@@ -82,7 +82,7 @@ def test_a_larger_disk_adds_its_space_and_keeps_what_the_owner_has_left_free(nam
 
 @pytest.mark.parametrize(
     ("name", "expected"),
-    [("usual", (96, 1742, 16)), ("root", (1838, 0, 16)), ("chosen", (20, 1823, 11)), ("own", (30, 0, 1824))],
+    [("usual", (96, 1742, 16)), ("root", (1838, 0, 16)), ("chosen", (20, 60, 1774)), ("own", (30, 0, 1824))],
 )
 def test_a_layout_without_the_size_of_its_disk_grows_on_another_one(name, expected):
     assert installed(options_on(evolve(LAYOUTS[name], disk_size=0), LARGE), LARGE) == expected
@@ -97,6 +97,11 @@ def test_a_grown_root_has_room_on_another_disk_of_unknown_size():
     assert installed(options_on(GROWN_ROOT, 0), SMALL) == (120, 109.4, 0)
 
 
+@pytest.mark.parametrize("old", [CHOSEN, GROWN_ROOT])
+def test_own_sizes_stay_on_a_disk_that_may_be_smaller(old):
+    assert options_on(old, 0) == old.lvm
+
+
 def test_a_small_disk_is_not_filled_with_the_old_swap():
     assert installed(options_on(lvm(50, 100, swap=64), 64), 64) == (26, 30, -0.5)
 
@@ -107,7 +112,7 @@ def test_zfs_and_btrfs_get_the_added_space(filesystem, kind):
     old = evolve(USUAL, filesystem=filesystem, **{filesystem: options})
     assert options_on(old, SMALL) == options
     assert options_on(old, LARGE) == evolve(options, hdsize=round(200 + ADDED, 2))
-    assert options_on(old, 0) == options_on(evolve(old, disk_size=0), LARGE) == evolve(options, hdsize=None)
+    assert options_on(old, 0) == options_on(evolve(old, disk_size=0), LARGE) == options
     assert options_on(old, LARGE, **{filesystem: options}) == options
 
 

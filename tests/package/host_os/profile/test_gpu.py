@@ -62,6 +62,7 @@ async def test_lists_each_function_of_each_gpu_once(node, shell):
         PciFunction("0000:00:02.0", "030000", "8086:a7a0", "i915"),
         PciFunction("0000:00:02.1", "038000", "8086:a7a1"),
         PciFunction("0000:00:02.2", "030000", "8086:a7a0", "a virtual function"),
+        PciFunction("0000:00:02.3", "0c0330", "1022:1639", "xhci_hcd"),
         PciFunction("0000:00:1f.3", "040300", "8086:51ca", "snd_hda_intel"),
     )
     boot(node, evolve(TOWER, gpus=(*GRAPHICS_CARD, *others)))
@@ -161,7 +162,8 @@ async def test_arguments_that_a_later_file_drops_are_a_failure(node):
 
 
 async def test_names_the_argument_that_turns_the_iommu_off(node):
-    await apply(node, kernel_arguments=("amd_iommu=off",))
+    with pytest.raises(ProfileFailed, match="the kernel gets amd_iommu=off"):
+        await apply(node, kernel_arguments=("amd_iommu=off",))
     boot(node)
     with pytest.raises(Incomplete, match="off, because the kernel has the argument amd_iommu=off"):
         await check(node)
@@ -185,3 +187,14 @@ async def test_an_iommu_without_groups_or_unread_devices_are_not_ok(node):
     (node.root / "sys/bus/pci/devices/0000:00:00.0/class").unlink()
     with pytest.raises(Incomplete, match="could not read"):
         await check(node)
+
+
+async def test_an_argument_that_turns_the_iommu_off_is_not_overridden(node):
+    node.put("etc/kernel/cmdline", f"{ROOT} intel_iommu=off\n")
+    before = node.files()
+    assert all("intel_iommu=off" in drift.obstacle for drift in await gpu_step().compare(node.run))
+    with pytest.raises(ProfileFailed, match="the kernel gets intel_iommu=off"):
+        await apply(node)
+    assert node.files() == before
+    node.put("etc/kernel/cmdline", f"{ROOT}\n")
+    assert await apply(node) != [""]
