@@ -297,6 +297,19 @@ class ServerTypes:
             self.problem = None
         return self.problem is None
 
+    def why_undescribed(self, host: Host) -> str:
+        """Read the file if it has changed, and return why it does not describe the host, or an empty text."""
+        if self._version() != self._loaded:
+            self.reload()
+        if self.problem is not None:
+            return f"provd cannot use the newest server types. Correct {self.problem}"
+        if self.of(host) is None:
+            return (
+                f"there is no server type {host.server_type}. Add it again, or run "
+                f"`provd host edit {host.hostname} --type KEY`"
+            )
+        return ""
+
     async def watch(
         self,
         on_change: Callable[[], Awaitable[None]],

@@ -7,7 +7,7 @@ in the API's documentation.
 import json
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime
-from typing import Annotated, NotRequired, TypedDict
+from typing import Annotated, TypedDict
 
 import attrs
 
@@ -75,7 +75,12 @@ class NodeHealthView(TypedDict):
     """When its newest readable configuration backup was last known to be current."""
 
 
-class HostView(TypedDict):
+class _Edited(TypedDict, total=False):
+    notes: Sequence[str]
+    """Only in the response to an edit: what follows from its new server type, and what does not."""
+
+
+class HostView(_Edited):
     id: HostId
     hostname: str
     mac: str
@@ -111,8 +116,6 @@ class HostView(TypedDict):
     """Its last operations, newest last."""
     health: NodeHealthView | None
     """null: provd has not seen it in the cluster."""
-    notes: NotRequired[Sequence[str]]
-    """Only in the response to an edit: what follows from its new server type, and what does not."""
 
 
 class LeftoverView(TypedDict):

@@ -46,6 +46,11 @@ def write_data(machine: Machine, disk: str, kind: Kind, name: str) -> bytes:
     return data
 
 
+def export(machine: Machine, disk: str) -> None:
+    """Let the installed system stop using the ZFS pool on a disk."""
+    _pool(machine, disk).unlink()
+
+
 def write_raw_data(machine: Machine, disk: str) -> bytes:
     """Write data without a signature to an empty disk, as an encrypting program does, and return it."""
     data = secrets.token_bytes(64)

@@ -9,6 +9,7 @@ from attrs import asdict, evolve, frozen
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType
 from provd.domain.baremetal.inspection import Inspection
+from provd.domain.disks.data_pools import without_pool_disks
 from provd.domain.disks.names import SYSTEM_DISK
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoPlan
@@ -19,6 +20,8 @@ from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.install_plan import RAIDS, InstallPlan, check_plan
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.products import Product
+from provd.domain.provisioning.profile import NO_PROFILE
+from provd.domain.provisioning.profile_storage import ProfileStorage
 from provd.domain.provisioning.root_system import Proposal, RootSystem, propose
 from provd.domain.text.secrets import Secret
 
@@ -104,7 +107,10 @@ def draft_plan(
     )
     if plan.filesystem in ("ext4", "xfs") and host.options.raid is None:
         plan = evolve(plan, raid=None)  # the inherited value is for another file system
-    return Draft(plan) if inspection is None else _on_machine(plan, host, inspection, other_nodes)
+    if inspection is None:
+        return Draft(plan)
+    storages = (host.options.profile or NO_PROFILE).over(server_type.profile).storage or ()
+    return _on_machine(plan, host, inspection, other_nodes, storages)
 
 
 def _sources(server_type: ServerType, host: Host, old: Layout) -> dict[str, str]:
@@ -134,10 +140,19 @@ def _sources(server_type: ServerType, host: Host, old: Layout) -> dict[str, str]
 
 
 def _on_machine(
-    plan: InstallPlan, host: Host, inspection: Inspection, other_nodes: Sequence[Layout]
+    plan: InstallPlan,
+    host: Host,
+    inspection: Inspection,
+    other_nodes: Sequence[Layout],
+    storages: Sequence[ProfileStorage],
 ) -> Draft:
-    """Return the plan with the inspected machine's disks and lease, and the other nodes' file system."""
-    proposal = propose(RootSystem.of(plan), plan.disks, other_nodes, inspection)
+    """Return the plan with the inspected machine's disks and lease, and the other nodes' file system.
+
+    It leaves the disks that `storages` name to their pools.
+    """
+    offered = without_pool_disks(inspection.disks, storages, plan.disks)
+    machine = inspection.machine and evolve(inspection.machine, disks=offered)
+    proposal = propose(RootSystem.of(plan), plan.disks, other_nodes, evolve(inspection, machine=machine))
     sources = dict(plan.sources)
     note = proposal.obstacle and (
         f"No disk is selected. The plan has {', '.join(plan.disks)} ({sources['disks']}), "

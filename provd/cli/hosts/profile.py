@@ -29,8 +29,9 @@ def apply_profile(
 ) -> None:
     """Apply the profile to a running node again.
 
-    Prints each difference with its old and new value, and changes only those. It does not reboot the host.
-    With --dry-run, the exit code is 5 if there is a difference.
+    Prints each difference with its old and new value, and removes it. It also imports the node's data pools,
+    and runs the script again. It does not reboot the host. With --dry-run, the exit code is 5 if there is a
+    difference.
     """
     if everyone == (host is not None):
         raise WrongUse("Name one host, or use --all")
@@ -59,6 +60,8 @@ def apply_profile(
     else:
         _print_drift(nodes[0], err=True)
         finish(client, _start(client, nodes[0], yes), waits, output)
+        if waits:
+            _require_removed(client, nodes[0])
 
 
 def _apply_to_all(client: Client, nodes: Sequence[views.DriftView], yes: bool, output: str) -> None:
@@ -68,10 +71,11 @@ def _apply_to_all(client: Client, nodes: Sequence[views.DriftView], yes: bool, o
         _print_drift(node, err=True)
         try:
             _require_read([node])
-            if node["differences"]:
+            if not all(difference["obstacle"] for difference in node["differences"]):
                 operation = _start(client, node, yes)
                 ended.append(operation["id"])
                 finish(client, operation, True, output, has_own_json=True)
+            _require_removed(client, node)
         except click.ClickException:
             if rest := [later["hostname"] for later in nodes[number + 1 :]]:
                 click.echo(f"Stopped at {node['hostname']}. Not changed: {listed(rest, 30)}", err=True)
@@ -87,6 +91,15 @@ def _start(client: Client, node: views.DriftView, yes: bool) -> views.OperationV
         confirm(f"Use the blank disks {listed(node['pool_disks'], 30)} for that?", yes)
     body = {"pool_disks": node["pool_disks"]} if is_confirmed else {}
     return client.post(f"/api/hosts/{node['host_id']}/apply-profile", body, returns=views.OperationView)
+
+
+def _require_removed(client: Client, node: views.DriftView) -> None:
+    """Raise `Failed` if a difference that had an obstacle is still there. The script may have removed it."""
+    if any(difference["obstacle"] for difference in node["differences"]):
+        node = client.get(f"/api/hosts/{node['host_id']}/drift", returns=views.DriftView)
+        _require_read([node])
+        if node["differences"]:
+            raise Failed(_summary(node).replace(" has ", " still has ", 1))
 
 
 def _require_read(nodes: Sequence[views.DriftView]) -> None:

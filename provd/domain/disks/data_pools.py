@@ -82,11 +82,33 @@ def is_certain(name: str) -> bool:
     return form_of(name) in (NameForm.SERIAL, NameForm.LINK)
 
 
+def not_again(storage: ProfileStorage, evidence: str) -> PoolPlan:
+    """Return the plan for a missing pool that the host has had, as `evidence` says."""
+    page = "ZFS" if storage.pool is not None else "LVM-Thin"
+    obstacle = (
+        f"{evidence}, and an empty one would hide that its data is missing. Connect its disks. If they are "
+        f"lost, create it in Proxmox VE: select the node, then Disks → {page}, without Add Storage"
+    )
+    return PoolPlan(storage, obstacle=obstacle)
+
+
 def not_blank(disk: Disk, contents: str) -> str:
     """Return the obstacle for a disk with these contents."""
     return (
         f"{disk.described} is not blank: it has {contents}. {OTHER_DISKS}. Or, if you need nothing on that "
         "disk, erase it in Proxmox VE: select the node, then Disks → Wipe Disk"
+    )
+
+
+def without_pool_disks(
+    disks: Sequence[Disk], storages: Sequence[ProfileStorage], system: Sequence[str]
+) -> tuple[Disk, ...]:
+    """Return the disks that no storage names for its pool. Those with the names in `system` stay."""
+    return tuple(
+        disk
+        for disk in disks
+        if any(is_called(disk, name) for name in system)
+        or not any(_is_named(disk, storage) for storage in storages)
     )
 
 

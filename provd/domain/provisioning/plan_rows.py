@@ -11,7 +11,7 @@ class PlanRowView(TypedDict):
     label: str
     value: str
     source: str
-    """Where the value comes from, like `server type gpu`, `host option` or `default`."""
+    """Where the value comes from, like "server type gpu", "host option" or "default"."""
 
 
 def plan_rows(plan: InstallPlan) -> Sequence[PlanRowView]:

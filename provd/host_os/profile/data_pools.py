@@ -7,11 +7,12 @@ from attrs import evolve, frozen
 
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
-from provd.domain.disks.data_pools import OTHER_DISKS, PoolPlan, not_blank, plan_pools
+from provd.domain.disks.data_pools import OTHER_DISKS, PoolPlan, not_again, not_blank, plan_pools
 from provd.domain.errors import ProfileFailed, StoreError
 from provd.domain.hosts import Host
 from provd.domain.provisioning.profile_storage import ProfileStorage
 from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
 from provd.host_os.config_backup.etc_pve.save import own_part
 from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.host_os.profile.disk_users import DiskUsers
@@ -91,8 +92,12 @@ class DataPools:
             level = _LEVELS.get(storage.raid or "", "single")
             disks = [word for pair in identities.items() for word in pair]
             await run_script(run, _FUNCTIONS + _CREATE, storage.type, pool.label, level, node, *disks)
-        await self.store.write(lambda db: data_pools.remember(db, self.host.id, pool))
         return f"created the {plan.described}" if plan is not None else ""
+
+    async def remember(self, storage: ProfileStorage) -> None:
+        """Record that the host has the storage's pool, if there is one, so that it is never created again."""
+        if (pool := storage.on_disk) is not None:
+            await self.store.write(lambda db: data_pools.remember(db, self.host.id, pool))
 
     async def _plan(
         self, run: Run, storage: ProfileStorage, node: str
@@ -101,36 +106,30 @@ class DataPools:
         pool = _pool_of(storage)
         if pool.label in (await read_script(run, _FUNCTIONS + 'list_pools "$1"', storage.type)).split():
             return None, {}
-        plan = plan_pools(self.storages, await _read_disks(run)).get(storage.id)
-        if plan is None:
-            command = f"`zpool import {pool.label}`" if pool.kind == ZFS else "`vgs`"
-            return PoolPlan(storage, obstacle=f"a disk has it, but it is not in use. Check {command}"), {}
+        disks = await _read_disks(run)
         users = DiskUsers.parse(await read_script(run, _FUNCTIONS + "references"), node)
+        if (plan := plan_pools(self.storages, disks).get(storage.id)) is None:
+            return PoolPlan(storage, obstacle=await _why_not_in_use(run, pool, disks, users)), {}
         if evidence := await self._has_had(storage, users):
-            page = "ZFS" if pool.kind == ZFS else "LVM-Thin"
-            obstacle = (
-                f"{evidence}, and an empty one would hide that its data is missing. Connect its disks. If "
-                f"they are lost, create it in Proxmox VE: select the node, then Disks → {page}, without "
-                "Add Storage"
-            )
-            return PoolPlan(storage, obstacle=obstacle), {}
+            return not_again(storage, evidence), {}
         identities = {}
-        for disk in () if plan.obstacle else plan.disks:
-            output = await read_script(run, _FUNCTIONS + _LOOK, disk.device)
-            identities[disk.device], attachment, contents = output.split("\n")[:3]
-            if user := users.of_disk(disk, attachment):
+        obstacle = plan.obstacle
+        for disk in (disk for disk in plan.disks if not disk.system):
+            identities[disk.device], attachment, contents = await _look(run, disk)
+            if user := users.of_disk(disk, attachment):  # It replaces the advice to erase a disk.
                 return evolve(plan, obstacle=f"{user} refers to {disk.described}. {OTHER_DISKS}"), {}
-            if contents:
-                return evolve(plan, obstacle=not_blank(disk, one_line(contents))), {}
-        return plan, identities
+            if contents and not obstacle:
+                obstacle = not_blank(disk, one_line(contents))
+        return evolve(plan, obstacle=obstacle), identities
 
     async def _has_had(self, storage: ProfileStorage, users: DiskUsers) -> str:
         """Return why the host counts as having had the storage's pool, or an empty text."""
         pool = _pool_of(storage)
         name = self.host.hostname
-        if self.store.read(lambda db: data_pools.has_had(db, self.host.id, pool)):
+        if pool in self.store.read(lambda db: data_pools.had_by(db, self.host.id)):
             return f"{name} has had it"
         if guest := users.of_storage(storage.id):
+            await self.remember(storage)
             return f"{guest} has a volume on it"
         for backup in self.store.read(lambda db: config_backup.history(db, self.host.id)):
             if not backup.has_archive:
@@ -140,6 +139,7 @@ class DataPools:
             except StoreError:
                 return f"{name} may have had it according to a configuration backup that provd cannot read"
             if pool.label in system.names("zfs-pools" if pool.kind == ZFS else "volume-groups"):
+                await self.remember(storage)
                 return f"{name} has had it"
         return ""
 
@@ -147,6 +147,22 @@ class DataPools:
 def _pool_of(storage: ProfileStorage) -> Content:
     assert storage.on_disk is not None, "only a pool can have disks"
     return storage.on_disk
+
+
+async def _look(run: Run, disk: Disk) -> list[str]:
+    """Return a disk's identity, where it is attached, and what it has. Raises `ProfileFailed`."""
+    return (await read_script(run, _FUNCTIONS + _LOOK, disk.device)).split("\n")[:3]
+
+
+async def _why_not_in_use(run: Run, pool: Content, disks: Sequence[Disk], users: DiskUsers) -> str:
+    """Return the obstacle for a pool that is on some of the disks, although the node does not use it."""
+    holders = [disk for disk in disks if pool in (disk.contents or ())]
+    for disk in holders:
+        if user := users.of_disk(disk, (await _look(run, disk))[1]):
+            return f"{user} refers to {disk.described}, which has a pool of that name. Choose another name"
+    command = "zpool import" if pool.kind == ZFS else "vgs"
+    places = listed([disk.described for disk in holders])
+    return f"it is on {places}, but not in use. `{command}` on the node shows its state"
 
 
 async def _read_disks(run: Run) -> list[Disk]:

@@ -44,7 +44,8 @@ attachment_of() {
 
 # Prints the lines that may refer to a disk as `FILE:LINE`, and then each link in them as `link PATH DEVICE`.
 references() (
-    cd "$r/etc" && [ -d pve/nodes ] || { echo "/etc/pve is not mounted" >&2; exit 1; }
+    cd "$r/etc" || exit
+    [ -d pve/nodes ] || { echo "/etc/pve is not mounted" >&2; exit 1; }
     lines="$(for file in pve/nodes/*/qemu-server/*.conf* pve/nodes/*/lxc/*.conf* pve/storage.cfg pve/mapping/*.cfg \
         fstab crypttab systemd/system/*.mount; do
         [ ! -f "$file" ] || grep -aHv '^[[:space:]]*#' "$file" || [ $? = 1 ] || exit

@@ -3,6 +3,7 @@
 Each function stands for one script of `provd.host_os.scripts`, and returns what that script would change.
 """
 
+import re
 from collections.abc import Sequence
 
 from provd.domain.errors import Invalid, ProfileFailed
@@ -16,6 +17,8 @@ from provd.host_os.scripts import Run, read_script
 from provd.host_os.sources import preview_sources
 
 LONGEST_VALUE = 1000
+
+_PUBLIC = re.compile(r"\S*|(address|netmask|gateway|mtu|hwaddress|(bridge|bond|vlan)[-_]\S+) .*")
 
 _SHOW = 'show() { [ ! -e "$r/$1" ] || sed -n "$2" "$r/$1"; }\n'
 _NTP = """\
@@ -37,13 +40,18 @@ async def network(run: Run, interfaces: Sequence[Interface]) -> list[Drift]:
         raise ProfileFailed(str(exc)) from exc
     old, new = _options_by_interface(present), _options_by_interface(wanted)
     found = [
-        Drift(f"network {name}", _shown(old.get(name, ())), _shown(new.get(name, ())))
+        Drift(f"network {name}", _public(old.get(name, ())), _public(new.get(name, ())))
         for name in dict.fromkeys([*old, *new])
         if sorted(old.get(name, ())) != sorted(new.get(name, ()))
     ]
     if found or present == wanted:
         return found
     return [Drift("network", "these interfaces, in a file with other lines", "the file of the profile")]
+
+
+def _public(options: Sequence[str]) -> str:
+    """Return the options of an interface, without the values that may hold a password."""
+    return _shown([line if _PUBLIC.fullmatch(line) else f"{line.split()[0]} …" for line in options])
 
 
 def _options_by_interface(text: str) -> dict[str, list[str]]:

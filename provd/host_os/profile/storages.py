@@ -52,14 +52,15 @@ _IN_PROXMOX = "Change the profile, or the storage in Proxmox VE: Datacenter → 
 async def set_up_storage(run: Run, storage: ProfileStorage, pools: DataPools) -> str:
     """Give the node this storage, after creating its pool if the profile asks for that.
 
-    Returns what has changed. Raises `ProfileFailed`.
+    Returns what has changed, and where the cluster's definition stays different. Raises `ProfileFailed`.
     """
     node, definitions = await _read(run)
-    if conflict := _conflict(storage, definitions):
+    if conflict := _conflict(storage, node, definitions):
         raise ProfileFailed(conflict)
     changes = [await pools.provide(run, storage, node)] if storage.disks else []
     if missing := await _missing(run, storage, definitions):
         raise ProfileFailed(missing)
+    await pools.remember(storage)
     for attempt in range(1, ATTEMPTS + 1):
         try:
             changes.append(await _define(run, storage, node, definitions.get(storage.id)))
@@ -68,10 +69,12 @@ async def set_up_storage(run: Run, storage: ProfileStorage, pools: DataPools) ->
             if attempt == ATTEMPTS or not any(words in str(exc) for words in _CHANGED_MEANWHILE):
                 raise
         node, definitions = await _read(run)
-        if conflict := _conflict(storage, definitions):
+        if conflict := _conflict(storage, node, definitions):
             raise ProfileFailed(conflict)
     if inactive := await _why_inactive(run, storage, definitions):
         raise ProfileFailed(inactive)
+    for kept in _kept_differences(storage, definitions[storage.id]) if storage.id in definitions else ():
+        changes.append(f"the {kept.setting} stays {kept.old}, although the profile asks for {kept.new}")
     return "; ".join(filter(None, changes))
 
 
@@ -81,7 +84,7 @@ async def storage_drift(run: Run, storage: ProfileStorage, pools: DataPools) -> 
     entry = definitions.get(storage.id)
     setting = f"storage {storage.id}"
     old = _described(entry) if entry is not None else ""
-    if conflict := _conflict(storage, definitions):
+    if conflict := _conflict(storage, node, definitions):
         return [Drift(setting, old, _described(storage), conflict)]
     found = []
     if storage.disks and (plan := await pools.plan(run, storage, node)) is not None:
@@ -118,18 +121,17 @@ async def _read(run: Run) -> tuple[str, Definitions]:
         raise ProfileFailed(str(exc)) from exc
 
 
-def _conflict(storage: ProfileStorage, definitions: Definitions) -> str:
+def _conflict(storage: ProfileStorage, node: str, definitions: Definitions) -> str:
     """Return why the cluster's definitions rule the storage out, or an empty text."""
     if (entry := definitions.get(storage.id)) is not None:
         if entry.type != storage.type or (storage.disks and _place(entry) != _place(storage)):
             return f"the cluster's storage {storage.id} is {_described(entry)}. Use another `id`"
-    elif storage.type == "nfs":
-        # Proxmox VE would show each volume under two names, and take one of them for unused.
-        for other in definitions.values():
-            if _described(other) == _described(storage) and set(other.content.split(",")) & {
-                *storage.content
-            }:
-                return f"the cluster has this export as {one_line(other.storage)}. Use that as its `id`"
+        return ""
+    # Proxmox VE would show each volume under two names, and take one of them for unused.
+    for other in definitions.values():
+        is_same = _described(other) == _described(storage) and (storage.type == "nfs" or other.is_on(node))
+        if is_same and set(other.content.split(",")) & {*storage.content}:
+            return f"the cluster has {_described(other)} as {one_line(other.storage)}. Use that as its `id`"
     return ""
 
 
@@ -144,9 +146,16 @@ async def _missing(run: Run, storage: ProfileStorage, definitions: Definitions) 
     for place in dict.fromkeys(map(_place, (storage, entry))):
         if not await run_script(run, _FIND, storage.type, *place):
             whose = "" if place == _place(storage) else f", which the cluster's storage {storage.id} needs,"
-            create = "Create it" if storage.type in ("dir", "lvm") else "Create it, or name blank `disks`"
-            return f"{one_line('/'.join(place))}{whose} does not exist. {create} for the storage"
+            return f"{one_line('/'.join(place))}{whose} does not exist. {_how_to_create(storage)}"
     return ""
+
+
+def _how_to_create(storage: ProfileStorage) -> str:
+    if storage.disks and storage.thinpool:  # Proxmox VE creates the volume group first.
+        command = f"lvcreate --type thin-pool --extents 95%FREE --name {storage.thinpool} {storage.vgname}"
+        return f"Its volume group does, so run `{command}` on the node"
+    can_have_disks = storage.type in ("zfspool", "lvmthin") and not storage.disks
+    return f"Create it{', or name blank `disks`' if can_have_disks else ''} for the storage"
 
 
 async def _why_inactive(run: Run, storage: ProfileStorage, definitions: Definitions) -> str:

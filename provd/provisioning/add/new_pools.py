@@ -6,13 +6,13 @@ from attrs import evolve
 
 from provd.domain.baremetal.inspection import Inspection
 from provd.domain.checks import Check, warning
-from provd.domain.disks.data_pools import PoolPlan, plan_pools
-from provd.domain.provisioning.profile import Profile
+from provd.domain.disks.data_pools import PoolPlan, not_again, plan_pools
+from provd.provisioning.preflight.facts import RebuildFacts
 
 NAME = "data pool"
 
 
-def new_pools(profile: Profile, inspection: Inspection, system: Collection[str]) -> Mapping[str, PoolPlan]:
+def new_pools(facts: RebuildFacts, inspection: Inspection, system: Collection[str]) -> Mapping[str, PoolPlan]:
     """Return the pools to create, by storage, if the disks with the keys in `system` are erased."""
     disks = [
         evolve(disk, system=True, contents=())
@@ -20,7 +20,11 @@ def new_pools(profile: Profile, inspection: Inspection, system: Collection[str])
         else evolve(disk, system=False)
         for disk in inspection.disks
     ]
-    return plan_pools(profile.storage or (), disks)
+    had = f"{facts.name} has had it"
+    return {
+        name: not_again(plan.storage, had) if plan.storage.on_disk in facts.had_pools else plan
+        for name, plan in plan_pools(facts.profile.storage or (), disks).items()
+    }
 
 
 def can_confirm(key: str) -> bool:

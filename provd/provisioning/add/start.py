@@ -202,7 +202,7 @@ class MachineAdder:
             with suppress(Invalid):  # The check has other advice.
                 network = await propose_network(self.systems, facts)
         proposed = self.draft(host, inspection, follows_nodes=request.filesystem is not None).plan
-        pools = new_pools(facts.profile, inspection, request.disks)
+        pools = new_pools(facts, inspection, request.disks)
         return InstallCheck(
             with_sources_of(proposed, facts.plan) if isinstance(facts.plan, InstallPlan) else None,
             list(profile_rows(facts, pools)),

@@ -57,6 +57,7 @@ from provd.store import hosts, images, operations, unfinished_steps
 from provd.store.baremetal import boot_consents, hardware, identities
 from provd.store.cluster import nodes as stored_nodes
 from provd.store.database import Db, Store, now
+from provd.store.host_os import data_pools
 from provd.store.images import Image
 
 ASK_SECONDS = 19.0
@@ -312,6 +313,7 @@ class Preflight:
             product=product,
             plan=plan,
             profile=HostProfiles(self._server_types).of(host),
+            had_pools=data_pools.had_by(db, host_id),
             ssh=self._config.ssh,
             inventory=self._config.infrastructure,
             known_machine=identities.get(db, host_id).known,

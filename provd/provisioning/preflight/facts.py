@@ -16,7 +16,7 @@ from provd.domain.baremetal.identity import Identity
 from provd.domain.checks import Check, blocked, warning
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.cluster.untested import Untested
-from provd.domain.disks.contents import RUNNING_SYSTEM
+from provd.domain.disks.contents import RUNNING_SYSTEM, Content
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoPlan
@@ -67,6 +67,7 @@ class RebuildFacts(StopFacts):
     """What the rebuild installs."""
     plan: InstallPlan | NoPlan
     profile: Profile = NO_PROFILE
+    had_pools: frozenset[Content] = frozenset()
     hardware: Hardware | None
     lookup: Lookup = Factory(Lookup)
     """Which node the host's machine is, whatever the host is called."""

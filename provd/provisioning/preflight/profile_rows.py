@@ -21,7 +21,7 @@ def profile_rows(facts: RebuildFacts, pools: Mapping[str, PoolPlan] | None = Non
     for storage in profile.storage or ():
         yield {
             "label": "Storage",
-            "value": f"{storage.id}: {_place(storage, pools)}",
+            "value": f"{storage.id}: {_place(storage, pools, storage.on_disk in facts.had_pools)}",
             "source": source("storage"),
         }
     if facts.server_type is not None and facts.server_type.gpu:
@@ -32,12 +32,14 @@ def profile_rows(facts: RebuildFacts, pools: Mapping[str, PoolPlan] | None = Non
         yield {"label": "Script", "value": profile.script, "source": source("script")}
 
 
-def _place(storage: ProfileStorage, pools: Mapping[str, PoolPlan] | None) -> str:
+def _place(storage: ProfileStorage, pools: Mapping[str, PoolPlan] | None, has_had: bool) -> str:
     """Describe where the storage is, and whether provd creates that."""
     if storage.server is not None:
         return f"NFS {storage.server}:{storage.export}"
     if not storage.disks or (pools is not None and storage.id not in pools):
         return f"the existing {storage.on_disk or storage.path}"
+    if pools is None and has_had:
+        return f"the {storage.on_disk} that it has had, which provd does not create again"
     if pools is None:
         later = "" if all(map(is_certain, storage.disks)) else ", which you confirm after the installation"
         return f"the {storage.on_disk}, or else a new {PoolPlan(storage).described}{later}"

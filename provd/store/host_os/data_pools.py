@@ -14,9 +14,13 @@ def remember(db: Db, host_id: HostId, pool: Content) -> None:
     )
 
 
-def has_had(db: Db, host_id: HostId, pool: Content) -> bool:
-    query = "SELECT 1 FROM had_pools WHERE host_id = ? AND kind = ? AND name = ?"
-    return db.execute(query, (host_id, pool.kind, pool.label)).fetchone() is not None
+def had_by(db: Db, host_id: HostId) -> frozenset[Content]:
+    rows = db.execute("SELECT kind, name FROM had_pools WHERE host_id = ?", (host_id,))
+    return frozenset(Content(row["kind"], row["name"]) for row in rows)
+
+
+def hand_over(db: Db, removed: HostId, host_id: HostId) -> None:
+    db.execute("UPDATE OR IGNORE had_pools SET host_id = ? WHERE host_id = ?", (host_id, removed))
 
 
 def confirm(db: Db, operation_id: OperationId, disks: Iterable[str]) -> None:

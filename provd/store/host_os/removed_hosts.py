@@ -6,7 +6,7 @@ from provd.domain.cluster.config_backup import RETENTION, RemovedHost
 from provd.domain.hosts import Host, HostId
 from provd.store import hosts
 from provd.store.database import Db, timestamp
-from provd.store.host_os import config_backup
+from provd.store.host_os import config_backup, data_pools
 from provd.store.rows import from_row
 
 
@@ -33,10 +33,11 @@ def host_or_removed(db: Db, host_id: HostId) -> Host | RemovedHost:
 
 
 def give_back(db: Db, host: Host) -> None:
-    """Give a host that is registered again the configuration backups that it had before its removal."""
+    """Give a host that is registered again the configuration backups and data pools that it has had."""
     for removed in everyone(db):
         if removed.is_back_as(host):
             config_backup.attach(db, removed.id, host.id)
+            data_pools.hand_over(db, removed.id, host.id)
 
 
 def expire(db: Db, confirmed: datetime) -> None:

@@ -1,5 +1,5 @@
 CREATE TABLE had_pools (                            -- the data pools of its profile that a host has had
-    host_id           INTEGER NOT NULL REFERENCES hosts (id) ON DELETE CASCADE,
+    host_id           INTEGER NOT NULL,             -- also of a removed host, which can return
     kind              TEXT NOT NULL,                -- as blkid names it
     name              TEXT NOT NULL,
     PRIMARY KEY (host_id, kind, name)

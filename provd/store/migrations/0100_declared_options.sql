@@ -11,3 +11,5 @@ UPDATE hosts SET declared = options, learned = json_patch('{}', json_object(
     'disks', json(json_extract(options, '$.disks')),
     'filesystem', json_extract(options, '$.filesystem'),
     'raid', json_extract(options, '$.raid')));
+
+CREATE INDEX hosts_by_replaced_mac ON hosts (replaced_mac) WHERE replaced_mac IS NOT NULL;

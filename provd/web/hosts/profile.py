@@ -105,6 +105,8 @@ def blueprint(parts: Parts) -> Blueprint:
         only_repository: Annotated[bool, "Apply only `repositories: no-subscription`."] = False,
     ) -> Accepted[OperationView]:
         """Apply the profile of a running cluster node again. Changes only what differs."""
+        if not only_repository and (why := parts.server_types.why_undescribed(parts.app_state.host(host_id))):
+            raise Conflict(why)
         options = ProfileOptions(only_repository=only_repository, pool_disks=body.pool_disks)
         operation = await parts.operations.start(host_id, Kind.PROFILE, g.actor, options)
         return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
@@ -121,8 +123,8 @@ def blueprint(parts: Parts) -> Blueprint:
 
 async def _drift_view(parts: Parts, host: Host) -> DriftView:
     """Compare a node with its profile. One on which an operation runs is not read."""
-    busy = parts.store.read(lambda db: operations.busy(db, host))
-    found = Comparison(unread=[busy]) if busy else await parts.host_os.setup.compare(host)
+    why = parts.store.read(lambda db: operations.busy(db, host)) or parts.server_types.why_undescribed(host)
+    found = Comparison(unread=[why]) if why else await parts.host_os.setup.compare(host)
     return {
         "host_id": host.id,
         "hostname": host.hostname,

@@ -88,6 +88,16 @@ NEVER_ADVISED = {
     "--password-file": ("cluster rebuild", *NEW_HOSTS),
     # Without a cluster, there is no Ceph, QDevice or replication.
     "--accept-untested": ("cluster create",),
+    # A new node has no former address to lose, and only an installation chooses its system.
+    "--restore": NEW_HOSTS,
+    "--network-like": (
+        "preflight",
+        "host rebuild",
+        "cluster rebuild",
+        "host join",
+        "cluster create",
+        "host replace",
+    ),
 }
 """The commands that run the code, but never get to the advice."""
 

@@ -4,6 +4,7 @@ import json
 from functools import partial
 
 import pytest
+import yaml
 
 from support.daemon.command import provd
 from support.daemon.world import open_world
@@ -65,3 +66,34 @@ async def test_all_stops_at_a_failure_whose_output_only_administrators_see(tmp_p
         await world.power_off(machines[2])
         unread = await command("nuc3", "--dry-run")
         assert (unread.status, unread.out.splitlines()[0]) == (1, "nuc3 was not compared completely.")
+
+
+async def test_what_provd_cannot_know_or_change_is_never_a_success(tmp_path):
+    async with open_world(tmp_path, trusted=True) as world:
+        await world.start()
+        command = partial(provd, "host", "apply-profile", config=world.lab.configuration)
+        machine = world.machine()
+        host, _ = await world.whole_rebuild(machine)
+        file = world.lab.directory / "server-types.yaml"
+        types = yaml.safe_load(file.read_text())
+
+        async def with_profile(profile, *arguments, key=host["server_type"]):
+            described = types["server_types"][host["server_type"]] | {"profile": profile}
+            file.write_text(yaml.safe_dump({"server_types": {key: described}}))
+            return await command(*arguments)
+
+        assert (await with_profile({"ntp": ["ntp.lan"]}, "--all", "--dry-run")).status == 5
+        for arguments in (["--all"], ["nuc1"], ["nuc1", "--dry-run"]):
+            for failed, words in (
+                (await with_profile({"ntpp": ["ntp.lan"]}, *arguments), "ntpp"),
+                (await with_profile({}, *arguments, key="renamed"), "there is no server type"),
+            ):
+                assert failed.status != 0
+                assert words in failed.out + failed.err
+
+        nas = {"id": "nas", "server": "nas.lan", "export": "/a", "content": ["iso"]}
+        assert (await with_profile({"storage": [nas]}, "--all")).status == 0
+        operations = await world.call("GET", "/api/operations")
+        kept = await with_profile({"storage": [nas | {"export": "/b"}]}, "--all")
+        assert (kept.status, await world.call("GET", "/api/operations")) == (1, operations)
+        assert "nuc1 still has 1 difference" in (await command("nuc1", "--wait")).err

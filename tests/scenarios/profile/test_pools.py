@@ -7,7 +7,7 @@ import pytest
 from attrs import evolve
 
 from deploy.lab.cluster.state import Guest
-from deploy.lab.machine.data_disks import Kind, pool_on, read_data, wipe, write_data, write_raw_data
+from deploy.lab.machine.data_disks import Kind, export, pool_on, read_data, wipe, write_data, write_raw_data
 from deploy.lab.machine.hardware import Disk, gpu_node
 from scenarios.homelabs.seeds import chosen_seeds
 from support.daemon.command import provd
@@ -122,12 +122,16 @@ async def test_a_plain_installation_leaves_a_rule_to_a_confirmation(tmp_path):
         assert (await world.call("GET", f"/api/hosts/{host['id']}/leftovers"))["leftovers"] == []
 
 
-@pytest.mark.parametrize("evidence", ["profile", "configuration backup", "guest"])
+@pytest.mark.parametrize("evidence", ["profile", "storage", "configuration backup", "guest"])
 async def test_a_pool_that_the_host_has_had_is_not_created_again(tmp_path, evidence):
     async with open_world(tmp_path, trusted=True) as world:
         machine, host = await installed(world)
         if evidence == "profile":
             await describe(world, host, pool("tank", "DATASDA"))
+            await apply(world, host)
+        elif evidence == "storage":
+            write_data(machine, "sda", Kind.ZFS, "tank")
+            await describe(world, host, {"id": "tank", "pool": "tank", "content": ["images"]})
             await apply(world, host)
         elif evidence == "guest":
             with world.cluster.edit() as state:
@@ -142,7 +146,28 @@ async def test_a_pool_that_the_host_has_had_is_not_created_again(tmp_path, evide
         assert "would hide that its data is missing" in drift["differences"][0]["obstacle"]
         assert (await apply(world, host))["outcome"] == "failed"
         assert pool_on(machine, "sda") == ""
+        rebuild = ("host", "rebuild", host["hostname"], "--dry-run")
+        with world.cluster.edit() as state:
+            state.guests = []
+        plan = await provd(*rebuild, config=world.lab.configuration)
+        assert "which provd does not create again" in " ".join((plan.out + plan.err).split())
 
         data = write_data(machine, "sdb", Kind.ZFS, "tank")  # The owner creates it, as provd has advised.
         assert (await apply(world, host))["outcome"] == "done"
         assert (read_data(machine, "sdb"), pool_on(machine, "sda")) == (data, "")
+
+
+@pytest.mark.parametrize(("label", "named"), [("truenas", "DATASDA"), ("tank", "DATASDB")])
+async def test_provd_never_advises_to_erase_or_import_a_disk_of_a_guest(tmp_path, label, named):
+    async with open_world(tmp_path, trusted=True) as world:
+        machine, host = await installed(world)
+        write_data(machine, "sda", Kind.ZFS, label)
+        export(machine, "sda")
+        with world.cluster.edit() as state:
+            config = {"scsi1": machine.hardware.disks[1].udev["DEVLINKS"].split()[0]}
+            state.guests = [Guest(vmid=100, node=host["hostname"], config=config)]
+
+        obstacle = (await describe(world, host, pool("tank", named)))["differences"][0]["obstacle"]
+
+        assert obstacle.startswith("VM 100 refers to")
+        assert not {"Wipe", "import`"} & set(obstacle.split())

@@ -17,11 +17,14 @@ from provd.domain.errors import Invalid
 from provd.domain.hosts import HostOptions
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.plan_rows import plan_rows
+from provd.domain.provisioning.profile import Profile
+from provd.domain.provisioning.profile_storage import ProfileStorage
 
 CONFIG = Layers(no_file(), {}).checked_config({})
 HOST = evolve(GOOD.host, options=HostOptions(), layout=None)
 TYPE = ServerType(key="nuc", display_name="NUC", boot_disk="/dev/sda", hostname_prefix="nuc")
 MIRROR = {"filesystem": "zfs", "raid": "raid1"}
+TANK = ProfileStorage(id="new", pool="new", disks=("/dev/sdb",), content=("images",))
 DISKS = (
     Disk(device="/dev/nvme0n1", size=100, contents=()),
     Disk(device="/dev/sda", size=500, contents=()),
@@ -41,6 +44,7 @@ INSPECTION = Inspection(offered_at=NOW, offered_until=NOW, machine=Identity(disk
         ({"boot_disk": "smallest nvme"}, "nvme0n1", ""),
         ({"boot_disk": "system disk"}, "nvme0n1", ""),
         (MIRROR, "sda sdb", ""),
+        (MIRROR | {"profile": Profile(storage=(TANK,))}, "sda", ""),
         (MIRROR | {"boot_disk": "system disk"}, "sda sdb", ""),
         (MIRROR | {"boot_disk": "/dev/nvme0n1"}, "nvme0n1", ""),
         (MIRROR | {"disks": ("/dev/sda", "/dev/sdc")}, "", "tank"),

@@ -255,3 +255,8 @@ async def test_network_drift_names_the_interface(host):
 
     host.put("etc/network/interfaces", f"{written}source /root/more\n")
     assert [drift.setting for drift in await network_step([bridge]).compare(host.run)] == ["network"]
+
+    host.put("etc/network/interfaces", f"{written}iface wlan0 inet dhcp\n\twpa-psk hunter2\n\tmtu 1400\n")
+    assert [drift.old for drift in await network_step([bridge]).compare(host.run)] == [
+        "dhcp, wpa-psk …, mtu 1400"
+    ]

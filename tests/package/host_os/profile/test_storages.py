@@ -1,6 +1,7 @@
 """The storages of a profile on what exists, with a stand-in for the cluster's definitions."""
 
 import json
+from unittest.mock import AsyncMock
 
 import pytest
 from attrs import evolve
@@ -45,7 +46,7 @@ def changes(host):
 
 
 async def drift(host, storage):
-    found = await storage_drift(host.run, storage, None)
+    found = await storage_drift(host.run, storage, AsyncMock())
     assert changes(host) == []
     return [(item.setting, item.old, item.new, bool(item.obstacle)) for item in found]
 
@@ -64,7 +65,7 @@ async def test_a_missing_definition_is_added_for_this_node(host, storage, option
     [(setting, old, _, stays)] = await drift(host, storage)
     assert (setting, old, stays) == (f"storage {storage.id}", "", False)
 
-    await set_up_storage(host.run, storage, None)
+    await set_up_storage(host.run, storage, AsyncMock())
 
     assert changes(host) == [f"pvesm add {options} --nodes pve3"]
 
@@ -77,8 +78,9 @@ async def test_an_existing_definition_only_gets_the_node(host):
         ("content of storage nas", "iso", "backup", True),
     ]
 
-    await set_up_storage(host.run, NAS, None)
+    said = await set_up_storage(host.run, NAS, AsyncMock())
 
+    assert "the storage nas stays nfs 192.0.2.9" in said
     assert changes(host) == ["pvesm set nas --nodes pve1,pve2,pve3 --digest abc"]
 
 
@@ -86,7 +88,7 @@ async def test_an_existing_definition_only_gets_the_node(host):
 async def test_a_storage_that_the_node_has_is_left_alone(host, nodes):
     define(host, TANK_ROW | nodes, NAS_ROW | nodes)
     for storage in (TANK, NAS):
-        assert await set_up_storage(host.run, storage, None) == ""
+        assert await set_up_storage(host.run, storage, AsyncMock()) == ""
         assert await drift(host, storage) == []
 
 
@@ -99,7 +101,7 @@ async def test_a_node_that_is_added_at_the_same_time_stays(host):
         'echo "update storage failed: detected modified configuration - file changed" >&2; exit 255\n',
     )
 
-    await set_up_storage(host.run, TANK, None)
+    await set_up_storage(host.run, TANK, AsyncMock())
 
     assert changes(host)[-1] == "pvesm set tank --nodes pve1,pve2,pve3 --digest new"
 
@@ -116,18 +118,35 @@ async def test_a_node_that_is_added_at_the_same_time_stays(host):
             "other, which the cluster's storage tank needs",
         ),
         (NAS, TANK_ROW | {"storage": "nas", "nodes": "pve1"}, "storage nas is zfspool tank"),
-        (NAS, NAS_ROW | {"storage": "synology"}, "this export as synology"),
+        (NAS, NAS_ROW | {"storage": "synology"}, "as synology. Use that"),
+        (evolve(TANK, id="vms"), TANK_ROW, "zfspool tank as tank. Use that"),
         (evolve(TANK, disks=("WX1",)), TANK_ROW | {"pool": "other"}, "storage tank is zfspool other"),
     ],
-    ids=["pool", "thin pool", "directory", "the cluster's pool", "type", "same export", "new pool"],
+    ids=[
+        "pool",
+        "thin pool",
+        "directory",
+        "the cluster's pool",
+        "type",
+        "same export",
+        "same pool",
+        "new pool",
+    ],
 )
 async def test_a_storage_that_cannot_work_changes_nothing(host, storage, row, words):
     define(host, row)
-    [found] = await storage_drift(host.run, storage, None)
+    [found] = await storage_drift(host.run, storage, AsyncMock())
     assert words in found.obstacle
     with pytest.raises(ProfileFailed, match=words):
-        await set_up_storage(host.run, storage, None)
+        await set_up_storage(host.run, storage, AsyncMock())
     assert changes(host) == []
+
+
+async def test_a_volume_group_without_its_thin_pool_does_not_count_as_had(host):
+    pools = AsyncMock()
+    with pytest.raises(ProfileFailed, match=r"lvcreate .* --name vms vms`"):
+        await set_up_storage(host.run, evolve(THIN, vgname="vms", thinpool="vms", disks=("WX1",)), pools)
+    pools.remember.assert_not_called()
 
 
 async def test_an_export_that_the_node_cannot_mount_is_a_failure(host):
@@ -137,4 +156,4 @@ async def test_an_export_that_the_node_cannot_mount_is_a_failure(host):
     )
     assert await drift(host, NAS) == [("storage nas", "inactive", "active", True)]
     with pytest.raises(ProfileFailed, match="cannot mount it: mount error: access denied by server"):
-        await set_up_storage(host.run, NAS, None)
+        await set_up_storage(host.run, NAS, AsyncMock())
