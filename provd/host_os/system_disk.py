@@ -9,6 +9,7 @@ from attrs import frozen
 from provd.domain.cluster.cluster import Storage
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.disks.names import BY_ID
+from provd.domain.disks.recognition import stable_name
 from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.disk_sizes import GIB, LARGEST_RESERVE, ROUNDING
@@ -69,7 +70,8 @@ def unused_space(name: str, machine: Machine, free: float, storages: Sequence[St
     if tail + free < max(LARGEST_RESERVE + 4, disk / 10):
         return
     devices = [device for device, held in machine.contents.items() if RUNNING_SYSTEM in held]
-    links = {disk.device: disk.links[0] for disk in machine.identity.disks if disk.links}
+    disks = machine.identity.disks
+    links = {disk.device: disk.links[0] for disk in disks if disk.links and stable_name(disk, disks)}
     commands = [_grow_partition(links.get(device, device), kind) for device in devices if tail]
     commands += _use_space(layout, on_group)
     yield (

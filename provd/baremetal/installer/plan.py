@@ -8,6 +8,7 @@ from attrs import asdict, evolve, frozen
 
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType
+from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.inspection import Inspection
 from provd.domain.disks.data_pools import without_pool_disks
 from provd.domain.disks.names import SYSTEM_DISK
@@ -46,6 +47,8 @@ class Draft:
     """The plan's file system and disks on an inspected machine."""
     note: str = ""
     """Why the configured disks are not proposed."""
+    candidates: Sequence[Disk] = ()
+    """The disks to select if none is proposed, because the machine has no others. They can have data."""
 
 
 def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPlan:
@@ -152,7 +155,8 @@ def _on_machine(
     """
     offered = without_pool_disks(inspection.disks, storages, plan.disks)
     machine = inspection.machine and evolve(inspection.machine, disks=offered)
-    proposal = propose(RootSystem.of(plan), plan.disks, other_nodes, evolve(inspection, machine=machine))
+    rest = evolve(inspection, machine=machine)
+    proposal = propose(RootSystem.of(plan), plan.disks, other_nodes, rest)
     sources = dict(plan.sources)
     note = proposal.obstacle and (
         f"No disk is selected. The plan has {', '.join(plan.disks)} ({sources['disks']}), "
@@ -170,7 +174,7 @@ def _on_machine(
     system = proposal.system
     disks = tuple(map(inspection.key, proposal.disks))
     plan = evolve(plan, filesystem=system.filesystem, raid=system.raid, disks=disks, sources=sources)
-    return Draft(plan, proposal, note)
+    return Draft(plan, proposal, note, () if proposal.obstacle else rest.candidates(system.count))
 
 
 def _check_membership(plan: InstallPlan, host: Host) -> None:

@@ -107,9 +107,12 @@ def replaced(host: Host) -> list[str]:
 
 
 def with_learned(host: Host, learned: HostOptions) -> Host:
-    """Return the host with those options from another provd that it lacks. Disks bring their file system."""
+    """Return the host with those options from another provd that it lacks. Disks bring their file system.
+
+    What provd has read from the node itself is newer.
+    """
     applied = settings_of(host.options)
-    has_system = any(name in applied for name in _SYSTEM)
+    has_system = host.layout is not None or any(name in applied for name in _SYSTEM)
     taken = {
         name: value for name, value in settings_of(learned).items() if not (has_system and name in _SYSTEM)
     }

@@ -36,6 +36,7 @@ RESERVE = 512 << 20
 KERNEL_BYTES = 160 << 20
 """The bytes that a kernel with its initramfs needs in /boot."""
 
+OWN_SOURCES = "/etc/apt/sources.list.d/provd-no-subscription.sources"
 PACKAGES = "/usr"
 CACHE = "/var/cache/apt/archives"
 BOOT = "/boot"
@@ -50,6 +51,15 @@ def check_updates(name: str, found: Updates) -> list[Check]:
     """Check the repositories of the node `name`, apt's plan, and the disk space if there are updates."""
     checks = [_check_repositories(name, found), *_check_plan(name, found)]
     return [*checks, _check_space(name, found)] if found.packages else checks
+
+
+def check_overridden_ceph(name: str, found: Updates) -> Check:
+    """Check an update of a node on which provd's file still has an entry for Ceph."""
+    message = f"{OWN_SOURCES} on {name} overrides Ceph's own repository file."
+    advice = "An update that you start corrects that."
+    if any(package.name == "ceph-common" and package.changes_major for package in found.packages):
+        return impossible("release", f"{message} That would change the release of Ceph.", advice=advice)
+    return warning("repositories", f"{message} {advice}")
 
 
 def check_obstacle(name: str, found: Updates) -> Check:
@@ -139,10 +149,13 @@ def _check_plan(name: str, updates: Updates) -> Iterator[Check]:
         (package for package in updates.packages if package.name in RELEASES and package.changes_major), None
     ):
         product = RELEASES[major.name]
+        advice = f"Follow the upgrade guide of {product}, or go back to the repositories of this release."
+        if product == "Ceph":
+            advice += f" If {OWN_SOURCES} has an entry for the new one, delete that entry."
         yield impossible(
             "release",
             f"The update would change the major release of {product} on {name}: {major}.",
-            advice=f"Follow the upgrade guide of {product}, or go back to the repositories of this release.",
+            advice=advice,
         )
     if updates.held_back:
         yield warning(

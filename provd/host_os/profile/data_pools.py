@@ -129,7 +129,6 @@ class DataPools:
         if pool in self.store.read(lambda db: data_pools.had_by(db, self.host.id)):
             return f"{name} has had it"
         if guest := users.of_storage(storage.id):
-            await self.remember(storage)
             return f"{guest} has a volume on it"
         for backup in self.store.read(lambda db: config_backup.history(db, self.host.id)):
             if not backup.has_archive:

@@ -39,12 +39,14 @@ if [ -f "$cmdline" ]; then
     for_cmdline="$(missing "$in_cmdline")"
 fi
 off="$(printf %s "$in_grub $in_cmdline" | grep -owE '(intel_|amd_)?iommu=off' | head -n 1)"
-obstacle="${off:+the kernel gets $off. Remove that from the profile or boot loader, if the machine allows it}"
+places='the profile, /etc/default/grub, /etc/default/grub.d and /etc/kernel/cmdline'
+obstacle="${off:+the kernel gets $off. If the machine works without that, remove it from $places}"
 """
 
 _COMPARE = """\
 present() { printf %s "$1" | tr ' \\t' '\\n\\n' | grep -E '^(intel_|amd_)?iommu=' | xargs; }
 row() { printf '%s\\t%s\\t%s\\t%s\\n' "$@" "$obstacle"; }
+[ -z "$off" ] || row IOMMU "$off" "$words"
 [ "$loaded" = "$vfio" ] || row 'vfio modules' "$loaded" "$vfio"
 [ -z "$for_grub" ] || row 'IOMMU arguments of GRUB' "$(present "$in_grub")" "$words"
 [ -z "$for_cmdline" ] || row 'IOMMU arguments in /etc/kernel/cmdline' "$(present "$in_cmdline")" "$words"

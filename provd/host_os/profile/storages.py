@@ -126,11 +126,14 @@ def _conflict(storage: ProfileStorage, node: str, definitions: Definitions) -> s
     if (entry := definitions.get(storage.id)) is not None:
         if entry.type != storage.type or (storage.disks and _place(entry) != _place(storage)):
             return f"the cluster's storage {storage.id} is {_described(entry)}. Use another `id`"
-        return ""
+        if entry.is_on(node):
+            return ""
     # Proxmox VE would show each volume under two names, and take one of them for unused.
+    content = {*(entry.content.split(",") if entry is not None else storage.content)}
     for other in definitions.values():
-        is_same = _described(other) == _described(storage) and (storage.type == "nfs" or other.is_on(node))
-        if is_same and set(other.content.split(",")) & {*storage.content}:
+        is_there = other.is_on(node) or (storage.type == "nfs" and entry is None)
+        is_same = _described(other) == _described(entry or storage)
+        if is_there and is_same and content & {*other.content.split(",")}:
             return f"the cluster has {_described(other)} as {one_line(other.storage)}. Use that as its `id`"
     return ""
 

@@ -132,8 +132,10 @@ class DeclaredHosts:
 
         A host without a name gets none of the `used` ones.
         """
-        for current in hosts.find_by_mac(change.db, [wanted.mac for wanted in definitions]):
-            hosts.forget_replaced_mac(change.db, current.id)
+        named = {wanted.mac: wanted.hostname for wanted in definitions}
+        for current in hosts.find_by_mac(change.db, named):
+            if named[current.mac] in (None, current.hostname):
+                hosts.forget_replaced_mac(change.db, current.id)
         known = (hosts.declared_as(change.db, wanted.mac, wanted.hostname) for wanted in definitions)
         defined = {host.id for host in known if host is not None}
         unlisted = [host.hostname for host in hosts.everyone(change.db) if host.id not in defined]

@@ -159,12 +159,15 @@ class NodeImporter:
     def _replace_placeholder_type(self, change: Change, *, server_type: str, by: str) -> None:
         """Give `server_type` to each imported host that still has the placeholder type and was never used.
 
-        If the type names disks, they replace the host's single system disk.
+        If the type names disks, they replace a single system disk that provd has found.
         """
         has_raid = self.server_types.current[server_type].has_raid
         for host in hosts.everyone(change.db):
             if awaits_type(change.db, self.server_types, host):
-                if has_raid and len(host.options.disks or ()) == 1:
+                is_found = (
+                    not host.declared.disks or (host.layout and host.layout.disks) == host.declared.disks
+                )
+                if has_raid and is_found and len(host.options.disks or ()) == 1:
                     hosts.save_declared(change.db, without_system(declare(host, {"disks": None})))
                 current = hosts.get(change.db, host.id)
                 wanted = HostDefinition(mac=host.mac, server_type=server_type, options=current.declared)

@@ -142,10 +142,10 @@ class HostRegistry:
                 f"the file, or run `provd host edit {host.hostname} --name {wanted.hostname}`"
             )
         new = declare(host, differences(host.declared, without_passwords(wanted.options)))
-        if wanted.server_type != host.server_type:
-            new = self._change_type(change, new, wanted.server_type, by, allocator)
         if operations.last_kind(change.db, host.id) is None:
             new = with_learned(new, without_passwords(wanted.learned))
+        if wanted.server_type != host.server_type:
+            new = self._change_type(change, new, wanted.server_type, by, allocator)
         host = self._save(change, host, new, wanted.options, by)
         identity = identities.get(change.db, host.id)
         if wanted.serial is not None and not identity.is_confirmed_as(wanted.serial):

@@ -14,7 +14,7 @@ from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.domain.updates.packages import Updates
 from provd.host_os.apt import download
-from provd.host_os.apt.checks import check_updates
+from provd.host_os.apt.checks import OWN_SOURCES, check_overridden_ceph, check_updates
 from provd.host_os.apt.run import (
     ANSWER_SECONDS,
     NEVER_INTERRUPTED,
@@ -74,9 +74,11 @@ async def _check(context: Context) -> str:
         context.store.read(schedule.require_no_failure)
     await _wait_for_download(context)
     await wait_for_apt(context)
-    await _correct_sources(context)
+    is_overridden = await _correct_sources(context)
     found = await read_updates(context, refresh=True)
     checks = _checks(context, found)
+    if is_overridden:
+        checks.append(check_overridden_ceph(context.node, found))
     refuse_if_blocked(checks)
     for check in checks:
         if check.result is Result.WARNING:
@@ -84,10 +86,10 @@ async def _check(context: Context) -> str:
     return f"packages to change: {len(found.packages)}"
 
 
-async def _correct_sources(context: Context) -> None:
+async def _correct_sources(context: Context) -> bool:
     """Take Ceph's entry out of provd's file, where it can bring another release. Raises `UpdateFailed`.
 
-    Nobody has confirmed a scheduled update, so that one only warns.
+    Nobody has confirmed a scheduled update, so that one only returns whether the entry is still there.
     """
     is_scheduled = update_progress(context).is_scheduled
     try:
@@ -97,13 +99,10 @@ async def _correct_sources(context: Context) -> None:
     except (ProfileFailed, trio.TooSlowError) as exc:
         why = str(exc) or f"no response within {duration(ANSWER_SECONDS)}"
         raise UpdateFailed(f"provd could not check the package sources of {context.node}: {why}") from exc
-    place = f"provd-no-subscription.sources on {context.node}"
-    if is_due:
-        message = f"{place} overrides Ceph's own repository file. An update that you start corrects that"
-        await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
     if has_changed:
-        message = f"took Ceph's repository out of {place}. Ceph's own file now decides on its release"
+        message = f"took Ceph's repository out of {OWN_SOURCES} on {context.node}. Its own file now decides"
         await context.report(Event.UPDATE_NOTE, message)
+    return is_due
 
 
 async def _wait_for_download(context: Context) -> str:

@@ -196,14 +196,13 @@ def _has_booted(parts: Parts, host: Host, operation: Operation) -> bool:
 def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: Inspection) -> InspectionView:
     """Return what the inspection has found on a machine, with the proposed file system and disks."""
     adder = parts.provisioning.machine_adder
-    configured = adder.draft(host, inspection, follows_nodes=False).proposal
+    own = adder.draft(host, inspection, follows_nodes=False)
+    configured = own.proposal
     draft = adder.draft(host, inspection, follows_nodes=True)
     proposal = draft.proposal
     assert configured is not None
     assert proposal is not None
-    proposed = configured.disks or (
-        () if configured.obstacle else inspection.candidates(configured.system.count)
-    )
+    proposed = configured.disks or own.candidates
     return {
         "operation_id": operation.id,
         "outcome": operation.outcome,

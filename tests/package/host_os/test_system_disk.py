@@ -46,8 +46,8 @@ def test_a_thin_pool_that_the_cluster_expects_gets_the_space():
 
 
 def test_the_command_names_the_disk_so_that_it_holds_after_a_reboot():
-    link = "/dev/disk/by-id/ata-SSD_S1"
-    identity = Identity(disks=(Disk(device="/dev/sda", links=(link,)),))
+    link = "/dev/disk/by-id/ata-SSD_S6EWNX0R"
+    identity = Identity(disks=(Disk(device="/dev/sda", serial="S6EWNX0R", links=(link,)),))
     [text] = unused_space("pve2", Machine(identity, {"/dev/sda": [RUNNING_SYSTEM]}, layout=SHORT), 0, ())
     assert f"-N 3 {link} && partx -u {link} && pvresize {link}-part3 " in text
 

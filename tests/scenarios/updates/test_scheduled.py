@@ -92,3 +92,18 @@ async def test_a_problem_ends_the_run_and_suspends_the_schedule(tmp_path):
         assert "schedule resume" in (await last_run(world, "not_started"))["last_run"]["message"]
         assert not calls(three, "--force-confold")
         assert "next run" in await command(world, "resume")
+
+
+@pytest.mark.simulated
+@pytest.mark.parametrize(("version", "result"), [("19.2.4-pve1", "done"), ("20.2.0-pve1", "failed")])
+async def test_a_window_changes_neither_the_sources_nor_the_release_of_ceph(tmp_path, version, result):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, _], _):
+        offer_updates(two.root, [("ceph-common", "19.2.3-pve1", version)])
+        file = two.root / "etc/apt/sources.list.d/provd-no-subscription.sources"
+        file.write_text(entry := "URIs: http://download.proxmox.com/debian/ceph-tentacle\nSuites: trixie\n")
+        await open_window(world, 5)
+
+        await last_run(world, result)
+
+        assert (file.read_text(), bool(calls(two, "--force-confold"))) == (entry, result == "done")
+        assert world.rows("SELECT 1 FROM activity WHERE message LIKE '%An update that you start corrects%'")

@@ -79,7 +79,7 @@ def _new_sizes(facts: RebuildFacts, old: Layout, plan: InstallPlan) -> Iterator[
     disk = NewDisk.selected(facts.disk_selection, old)
     new = fitted(plan.disk_options, old, disk)
     if facts.choices.is_move or (not disk.size and facts.choices.is_replacement):
-        yield "If the new disk is larger, the system also uses the added space."
+        yield "If the new disk is larger, the system also uses the added space, or the result says how to."
     elif isinstance(new, LvmOptions) and disk.size and new.maxroot and new != plan.disk_options:
         pool = f", and the thin pool up to {size(new.maxvz)}" if new.maxvz else ""
         yield f"On this disk, the root volume gets up to {size(new.maxroot)}{pool}."

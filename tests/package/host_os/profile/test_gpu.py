@@ -190,11 +190,14 @@ async def test_an_iommu_without_groups_or_unread_devices_are_not_ok(node):
 
 
 async def test_an_argument_that_turns_the_iommu_off_is_not_overridden(node):
-    node.put("etc/kernel/cmdline", f"{ROOT} intel_iommu=off\n")
+    await apply(node)
+    line = (node.root / "etc/kernel/cmdline").read_text()
+    node.put("etc/kernel/cmdline", f"{line.strip()} intel_iommu=off\n")
     before = node.files()
-    assert all("intel_iommu=off" in drift.obstacle for drift in await gpu_step().compare(node.run))
+    [drift] = await gpu_step().compare(node.run)
+    assert "/etc/kernel/cmdline" in drift.obstacle
     with pytest.raises(ProfileFailed, match="the kernel gets intel_iommu=off"):
         await apply(node)
     assert node.files() == before
-    node.put("etc/kernel/cmdline", f"{ROOT}\n")
-    assert await apply(node) != [""]
+    node.put("etc/kernel/cmdline", line)
+    assert await gpu_step().compare(node.run) == []

@@ -142,6 +142,14 @@ async def test_a_storage_that_cannot_work_changes_nothing(host, storage, row, wo
     assert changes(host) == []
 
 
+async def test_a_node_is_not_added_to_a_second_storage_on_its_pool(host):
+    define(host, TANK_ROW | {"nodes": "pve1"}, TANK_ROW | {"storage": "tank3", "nodes": "pve3"})
+    with pytest.raises(ProfileFailed, match="as tank3"):
+        await set_up_storage(host.run, TANK, AsyncMock())
+    assert await set_up_storage(host.run, evolve(TANK, id="tank3"), AsyncMock()) == ""
+    assert changes(host) == []
+
+
 async def test_a_volume_group_without_its_thin_pool_does_not_count_as_had(host):
     pools = AsyncMock()
     with pytest.raises(ProfileFailed, match=r"lvcreate .* --name vms vms`"):

@@ -297,7 +297,8 @@ async def test_an_imported_node_keeps_its_disk_unless_its_type_needs_several(
     await parts.admin.settings.change(
         {"server_types.rack": rack, "server_types.imported": values}, by="a test"
     )
-    await apply(parts, BARE | {"server_type": "imported", "learned": {"disks": ["OWN1"]}})
+    imported = BARE | {"server_type": "imported", "learned": {"disks": ["OWN1"]}}
+    await apply(parts, imported)
     await parts.store.write(lambda db: hosts.set_state(db, HostId(1), State.READY, now()))
     edited = await send(parts, "POST", "/edit", {"server_type": "rack"})
     if len(disks) == 1:
@@ -305,3 +306,6 @@ async def test_an_imported_node_keeps_its_disk_unless_its_type_needs_several(
     else:
         assert edited["options"] == {}
         assert "instead of OWN1" in edited["notes"][0]
+        await apply(parts, imported)
+        await apply(parts, imported | {"server_type": "rack"})
+        assert await options(parts) == {}
