@@ -9,6 +9,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Storage
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
 from provd.domain.provisioning.local_storage import restriction
+from provd.domain.steps import Idle
 from provd.domain.text.wording import duration, listed
 from provd.host_os.system_disk import read_volume_group, size, unused_space
 from provd.operations.context import Context
@@ -49,7 +50,7 @@ async def _disk(context: Context) -> list[str]:
         free = (await read_volume_group(context.run)).free
         volumes = {"root": lvm.maxroot, "swap": lvm.swapsize, "the thin pool": lvm.maxvz}
         sizes = listed([f"{size(gib)} for {name}" for name, gib in volumes.items() if gib])
-        await context.report(Event.PROFILE_APPLIED, f"the system disk of {context.node} has {sizes}")
+        await context.report(Event.PROFILE_APPLIED, Idle(f"the system disk of {context.node} has {sizes}"))
     if not any(unused_space(context.node, machine, free, ())):  # The usual case needs no request.
         return []
     return list(unused_space(context.node, machine, free, await _own_storages(context)))
