@@ -81,12 +81,11 @@ class HostSetup:
         try:
             return await step.take(run)
         except ScriptFailed as exc:
-            if operation_id is not None and exc.output:
-                sealed = self.seal.seal(exc.output.encode(), _seal_context(operation_id))
-                await self.store.write(
-                    lambda db: profile_steps.set_output(db, operation_id, step.title, sealed)
-                )
-            raise
+            failure = exc
+        if operation_id is not None and failure.output:
+            sealed = self.seal.seal(failure.output.encode(), _seal_context(operation_id))
+            await self.store.write(lambda db: profile_steps.set_output(db, operation_id, step.title, sealed))
+        raise failure
 
     def script_output(self, operation_id: OperationId) -> str:
         """Return the last lines of the script that has failed in this operation, or an empty text."""

@@ -16,7 +16,6 @@ from provd.provisioning.preflight.checks.network import planned_addresses
 from provd.provisioning.preflight.facts import RebuildFacts
 
 MIGRATION_NETWORK = "migration network"
-RESTORE_FIELD = '"restore": "essentials"'
 
 
 def migration_network(facts: RebuildFacts) -> Check | None:
@@ -60,7 +59,8 @@ def _advice(facts: RebuildFacts, *, is_lost: bool) -> str:
     if facts.profile.network is not None:
         return advice
     if is_lost and facts.restoration.restore is Restore.CLEAN:
-        return f"{advice} Or {use_option('--restore essentials', RESTORE_FIELD)}, which keeps its network."
+        essentials = use_option("--restore essentials", '"restore": "essentials"')
+        return f"{advice} Or {essentials}, which keeps its network."
     peer = next((node.name for node in (facts.rest.nodes if facts.rest else ()) if node.online), "")
     if facts.choices.chooses_system and peer and facts.host.options.address is not None:
         like = use_option(f"--network-like {peer}", f'"network_like": "{peer}"')
