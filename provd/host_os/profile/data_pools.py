@@ -75,11 +75,11 @@ class DataPools:
 
         Raises `ProfileFailed`.
         """
-        return (await self._plan(run, storage, node))[0]
+        return (await self._plan(run, storage, node, records=False))[0]
 
     async def provide(self, run: Run, storage: ProfileStorage, node: str) -> str:
         """Create the storage's pool unless it exists, and return what was created. Raises `ProfileFailed`."""
-        plan, identities = await self._plan(run, storage, node)
+        plan, identities = await self._plan(run, storage, node, records=True)
         pool = _pool_of(storage)
         if plan is not None:
             if plan.obstacle:
@@ -100,9 +100,12 @@ class DataPools:
             await self.store.write(lambda db: data_pools.remember(db, self.host.id, pool))
 
     async def _plan(
-        self, run: Run, storage: ProfileStorage, node: str
+        self, run: Run, storage: ProfileStorage, node: str, *, records: bool
     ) -> tuple[PoolPlan | None, dict[str, str]]:
-        """Return the plan, and the identity of each of its disks by device."""
+        """Return the plan, and the identity of each of its disks by device.
+
+        With `records`, a guest's volume on the storage still counts after the guest has left.
+        """
         pool = _pool_of(storage)
         if pool.label in (await read_script(run, _FUNCTIONS + 'list_pools "$1"', storage.type)).split():
             return None, {}
@@ -111,6 +114,8 @@ class DataPools:
         if (plan := plan_pools(self.storages, disks).get(storage.id)) is None:
             return PoolPlan(storage, obstacle=await _why_not_in_use(run, pool, disks, users)), {}
         if evidence := await self._has_had(storage, users):
+            if records and users.of_storage(storage.id):
+                await self.remember(storage)
             return not_again(storage, evidence), {}
         identities = {}
         obstacle = plan.obstacle
