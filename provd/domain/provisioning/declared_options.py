@@ -103,7 +103,8 @@ def split(host: Host) -> tuple[HostOptions, HostOptions]:
 
 def replaced(host: Host) -> list[str]:
     """Return the names of the declared settings that an operation has replaced since."""
-    return [name for name in settings_of(host.declared) if name in differences(host.declared, host.options)]
+    changed = differences(host.declared, host.options)
+    return [name for name in settings_of(host.declared) if name in changed]
 
 
 def with_learned(host: Host, learned: HostOptions) -> Host:

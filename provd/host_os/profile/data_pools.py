@@ -80,19 +80,20 @@ class DataPools:
     async def provide(self, run: Run, storage: ProfileStorage, node: str) -> str:
         """Create the storage's pool unless it exists, and return what was created. Raises `ProfileFailed`."""
         plan, identities = await self._plan(run, storage, node, records=True)
+        if plan is None:
+            return ""
         pool = _pool_of(storage)
-        if plan is not None:
-            if plan.obstacle:
-                raise ProfileFailed(f"provd has not created the {pool}: {plan.obstacle}")
-            if not set(plan.to_confirm) <= set(self.confirmed):
-                raise ProfileFailed(
-                    f"nobody has confirmed the {plan.described}. Run `provd host apply-profile "
-                    f"{self.host.hostname}`, which asks for that"
-                )
-            level = _LEVELS.get(storage.raid or "", "single")
-            disks = [word for pair in identities.items() for word in pair]
-            await run_script(run, _FUNCTIONS + _CREATE, storage.type, pool.label, level, node, *disks)
-        return f"created the {plan.described}" if plan is not None else ""
+        if plan.obstacle:
+            raise ProfileFailed(f"provd has not created the {pool}: {plan.obstacle}")
+        if not set(plan.to_confirm) <= set(self.confirmed):
+            raise ProfileFailed(
+                f"nobody has confirmed the {plan.described}. Run `provd host apply-profile "
+                f"{self.host.hostname}`, which asks for that"
+            )
+        level = _LEVELS.get(storage.raid or "", "single")
+        disks = [word for pair in identities.items() for word in pair]
+        await run_script(run, _FUNCTIONS + _CREATE, storage.type, pool.label, level, node, *disks)
+        return f"created the {plan.described}"
 
     async def remember(self, storage: ProfileStorage) -> None:
         """Record that the host has the storage's pool, if there is one, so that it is never created again."""

@@ -54,9 +54,7 @@ async def set_up_storage(run: Run, storage: ProfileStorage, pools: DataPools) ->
 
     Returns what has changed, and where the cluster's definition stays different. Raises `ProfileFailed`.
     """
-    node, definitions = await _read(run)
-    if conflict := _conflict(storage, node, definitions):
-        raise ProfileFailed(conflict)
+    node, definitions = await _read_without_conflict(run, storage)
     changes = [await pools.provide(run, storage, node)] if storage.disks else []
     if missing := await _missing(run, storage, definitions):
         raise ProfileFailed(missing)
@@ -68,9 +66,7 @@ async def set_up_storage(run: Run, storage: ProfileStorage, pools: DataPools) ->
         except ProfileFailed as exc:  # Another node may be set up at the same time.
             if attempt == ATTEMPTS or not any(words in str(exc) for words in _CHANGED_MEANWHILE):
                 raise
-        node, definitions = await _read(run)
-        if conflict := _conflict(storage, node, definitions):
-            raise ProfileFailed(conflict)
+        node, definitions = await _read_without_conflict(run, storage)
     if inactive := await _why_inactive(run, storage, definitions):
         raise ProfileFailed(inactive)
     for kept in _kept_differences(storage, definitions[storage.id]) if storage.id in definitions else ():
@@ -119,6 +115,14 @@ async def _read(run: Run) -> tuple[str, Definitions]:
         return await run_script(run, "hostname | cut -d . -f 1"), await read_storages(run)
     except ClusterFailed as exc:
         raise ProfileFailed(str(exc)) from exc
+
+
+async def _read_without_conflict(run: Run, storage: ProfileStorage) -> tuple[str, Definitions]:
+    """Return the result of `_read`. Raises `ProfileFailed`, also if the definitions rule the storage out."""
+    node, definitions = await _read(run)
+    if conflict := _conflict(storage, node, definitions):
+        raise ProfileFailed(conflict)
+    return node, definitions
 
 
 def _conflict(storage: ProfileStorage, node: str, definitions: Definitions) -> str:

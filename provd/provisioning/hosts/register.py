@@ -47,7 +47,7 @@ class HostDefinition:
     """Why the host must not be rebuilt."""
     options: HostOptions = Factory(HostOptions)
     learned: HostOptions = Factory(HostOptions)
-    """The options that provd had learned at an export. They only apply to a host that is not registered."""
+    """What provd had learned at an export. Until its first operation, a host takes what it lacks."""
 
 
 @frozen(eq=False)

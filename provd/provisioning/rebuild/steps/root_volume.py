@@ -50,14 +50,12 @@ async def _grow(context: Context) -> str:
 
 def _had_root_volume(situation: Situation) -> bool:
     """Whether provd installs over a system with LVM, or an earlier operation has left this step open."""
+    if is_manual_install(situation):
+        return False
     options = situation.options
-    old = options.layout if isinstance(options, RebuildOptions) else None
-    if old is not None and not is_manual_install(situation):
-        return old.lvm.maxroot is not None
-    return (
-        not is_manual_install(situation)
-        and NAME in (situation.planned - situation.done) | situation.unfinished
-    )
+    if isinstance(options, RebuildOptions) and options.layout is not None:
+        return options.layout.lvm.maxroot is not None
+    return NAME in (situation.planned - situation.done) | situation.unfinished
 
 
 GROW_ROOT = Step(name=NAME, title="Grow the root volume", do=_grow, when=_had_root_volume, keeps_login=True)
