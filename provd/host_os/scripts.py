@@ -183,18 +183,20 @@ put "$conf"
 """
 
 # authorized_keys is the same file on all nodes of a cluster. authorized_keys2 belongs to this host.
-SSH_KEYS = """\
+_OUR_KEYS = "/^# Profile in provd$/,/^# End of the profile$/"
+PRINT_OUR_KEYS = f"'{_OUR_KEYS}{{/^#/!p;}}'"
+SSH_KEYS = f"""\
 keys="$r/root/.ssh/authorized_keys2"
 umask 077
-mkdir -p "${keys%/*}"
-ours="$(sed -n '/^# Profile in provd$/,/^# End of the profile$/{/^#/!p;}' "$keys" 2>/dev/null | sort -u)"
+mkdir -p "${{keys%/*}}"
+ours="$(sed -n {PRINT_OUR_KEYS} "$keys" 2>/dev/null | sort -u)"
 [ "$ours" != "$(printf '%s\\n' "$@" | sort -u)" ] || exit 0
-{
-    [ ! -f "$keys" ] || sed '/^# Profile in provd$/,/^# End of the profile$/d' "$keys"
+{{
+    [ ! -f "$keys" ] || sed '{_OUR_KEYS}d' "$keys"
     echo '# Profile in provd'
     printf '%s\\n' "$@"
     echo '# End of the profile'
-} >"$keys.provd-new"
+}} >"$keys.provd-new"
 put "$keys"
 [ -z "$changed" ] || echo "$# in /root/.ssh/authorized_keys2"
 """

@@ -28,7 +28,7 @@ show etc/chrony/sources.d/provd.sources 's/^server \\(.*\\) iburst$/\\1/p; t; p'
 _KERNEL = """\
 show etc/default/grub.d/provd-profile.cfg 's/^GRUB_CMDLINE_LINUX_DEFAULT="$[A-Z_]* \\(.*\\)"$/\\1/p'
 """
-_KEYS = "show root/.ssh/authorized_keys2 '/^# Profile in provd$/,/^# End of the profile$/{/^#/!p;}'"
+_KEYS = f"show root/.ssh/authorized_keys2 {scripts.PRINT_OUR_KEYS}"
 
 
 async def network(run: Run, interfaces: Sequence[Interface]) -> list[Drift]:

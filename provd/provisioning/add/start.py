@@ -168,8 +168,9 @@ class MachineAdder:
         Unless it `follows_nodes`, it has the file system that a request without `filesystem` installs.
         """
         server_type = self.server_types.of(host) or _removed_type(host)
-        layouts = self.app_state.store.read(lambda db: layouts_to_follow(db, self.config, server_type, host))
-        others = layouts if follows_nodes and self.access.joins(host) else ()
+        if not (follows_nodes and self.access.joins(host)):
+            return draft_plan(self.config, server_type, host, inspection, ())
+        others = self.app_state.store.read(lambda db: layouts_to_follow(db, self.config, server_type, host))
         return draft_plan(self.config, server_type, host, inspection, others)
 
     async def check(self, host_id: HostId, request: InstallRequest) -> InstallCheck:
