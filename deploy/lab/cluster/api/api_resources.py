@@ -108,7 +108,7 @@ def _ceph_nodes(request: Request, asked: str) -> list[str]:
 def storages(request: Request) -> Any:
     """List the storage definitions. Inaccessible ones are omitted silently."""
     return [
-        node_offer.sent_definition(storage) | {"digest": "0" * 40}
+        node_offer.sent_definition(request.state, storage)
         for storage in request.state.storages
         if request.caller.may("Datastore.Audit", f"/storage/{storage.storage}")
     ]

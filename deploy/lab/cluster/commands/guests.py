@@ -123,7 +123,7 @@ def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, st
         case backup_jobs.PATH:
             return backup_jobs.rows(cluster_of(machine).pve)
         case "/storage":
-            return [node_offer.sent_definition(listed_storage) for listed_storage in state.storages]
+            return [node_offer.sent_definition(state, listed_storage) for listed_storage in state.storages]
         case "/cluster/ha/status/current":
             return ha.status_rows(state, machine.read().hostname)
         case "/cluster/replication":

@@ -13,7 +13,7 @@ from deploy.lab.cluster.node.machine import Machine
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Storage, Volume
 from deploy.lab.cluster.storage import contents, space, volume_files
-from deploy.lab.cluster.storage.node_offer import definition
+from deploy.lab.cluster.storage.node_offer import definition, digest
 
 SYSTEM_DISK = {"pve", "rpool", "var"}
 """Its volume group, its pool, and the top directory of its storages."""
@@ -125,6 +125,8 @@ def pvesm(machine: Machine, words: list[str]) -> int:
             with changing(machine) as state:
                 if not (named := [storage for storage in state.storages if storage.storage == name]):
                     raise Refused(f"update storage failed: storage '{name}' does not exist")
+                if options.pop("digest", None) not in (None, digest(state)):
+                    raise Refused("update storage failed: detected modified configuration")
                 _configure(named[0], options)
         case ["remove", name]:
             with changing(machine) as state:

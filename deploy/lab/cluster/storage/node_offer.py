@@ -1,5 +1,6 @@
 """What a simulated node has for its guests: memory, storages, bridges and snippets."""
 
+import hashlib
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -22,12 +23,18 @@ def path_of(storage: str) -> str:
     return "/var/lib/vz" if storage == "local" else f"/mnt/pve/{storage}"
 
 
-def sent_definition(storage: Storage) -> dict[str, Any]:
+def sent_definition(state: ClusterState, storage: Storage) -> dict[str, Any]:
     """Return `definition` as the API sends it: each byte of storage.cfg is one character."""
     options = {
         key: str(text).encode(storage.encoding).decode("latin-1") for key, text in storage.options.items()
     }
-    return definition(storage) | options
+    return definition(storage) | options | {"digest": digest(state)}
+
+
+def digest(state: ClusterState) -> str:
+    """Return the checksum of storage.cfg, which is the same for all its storages."""
+    text = repr([definition(storage) for storage in state.storages])
+    return hashlib.sha1(text.encode(), usedforsecurity=False).hexdigest()
 
 
 def definition(storage: Storage) -> dict[str, Any]:
