@@ -174,7 +174,9 @@ def _on_machine(
     system = proposal.system
     disks = tuple(map(inspection.key, proposal.disks))
     plan = evolve(plan, filesystem=system.filesystem, raid=system.raid, disks=disks, sources=sources)
-    return Draft(plan, proposal, note, () if proposal.obstacle else rest.candidates(system.count))
+    # A disk with data is a candidate only if the machine has no other, not because a pool has taken those.
+    choose = rest.candidates if len(offered) == len(inspection.disks) else rest.proposal
+    return Draft(plan, proposal, note, () if proposal.obstacle else choose(system.count))
 
 
 def _check_membership(plan: InstallPlan, host: Host) -> None:

@@ -71,7 +71,7 @@ def _apply_to_all(client: Client, nodes: Sequence[views.DriftView], yes: bool, o
         _print_drift(node, err=True)
         try:
             _require_read([node])
-            if not all(difference["obstacle"] for difference in node["differences"]):
+            if node["differences"]:  # The import of a pool, or the script, can remove an obstacle.
                 operation = _start(client, node, yes)
                 ended.append(operation["id"])
                 finish(client, operation, True, output, has_own_json=True)

@@ -110,10 +110,12 @@ def replaced(host: Host) -> list[str]:
 def with_learned(host: Host, learned: HostOptions) -> Host:
     """Return the host with those options from another provd that it lacks. Disks bring their file system.
 
-    What provd has read from the node itself is newer.
+    What provd has read from the node is newer, so a RAID counts only if the node has it on those disks.
     """
     applied = settings_of(host.options)
-    has_system = host.layout is not None or any(name in applied for name in _SYSTEM)
+    found = {*host.layout.disks} if host.layout is not None else None
+    fits = found is None or (len(found) > 1 and found == {*(learned.disks or ())})
+    has_system = not fits or any(name in applied for name in _SYSTEM)
     taken = {
         name: value for name, value in settings_of(learned).items() if not (has_system and name in _SYSTEM)
     }

@@ -105,7 +105,7 @@ class DataPools:
     ) -> tuple[PoolPlan | None, dict[str, str]]:
         """Return the plan, and the identity of each of its disks by device.
 
-        With `records`, a guest's volume on the storage still counts after the guest has left.
+        With `records`, a guest's volume on the storage, or the pool on a disk, still counts after it is gone.
         """
         pool = _pool_of(storage)
         if pool.label in (await read_script(run, _FUNCTIONS + 'list_pools "$1"', storage.type)).split():
@@ -113,7 +113,11 @@ class DataPools:
         disks = await _read_disks(run)
         users = DiskUsers.parse(await read_script(run, _FUNCTIONS + "references"), node)
         if (plan := plan_pools(self.storages, disks).get(storage.id)) is None:
-            return PoolPlan(storage, obstacle=await _why_not_in_use(run, pool, disks, users)), {}
+            holders = [disk for disk in disks if pool in (disk.contents or ())]
+            obstacle = await _why_foreign(run, holders, users)
+            if records and not obstacle:
+                await self.remember(storage)
+            return PoolPlan(storage, obstacle=obstacle or _not_in_use(pool, holders)), {}
         if evidence := await self._has_had(storage, users):
             if records and users.of_storage(storage.id):
                 await self.remember(storage)
@@ -159,12 +163,15 @@ async def _look(run: Run, disk: Disk) -> list[str]:
     return (await read_script(run, _FUNCTIONS + _LOOK, disk.device)).split("\n")[:3]
 
 
-async def _why_not_in_use(run: Run, pool: Content, disks: Sequence[Disk], users: DiskUsers) -> str:
-    """Return the obstacle for a pool that is on some of the disks, although the node does not use it."""
-    holders = [disk for disk in disks if pool in (disk.contents or ())]
+async def _why_foreign(run: Run, holders: Sequence[Disk], users: DiskUsers) -> str:
+    """Return the obstacle if a guest or storage refers to one of the disks that have a pool of the name."""
     for disk in holders:
         if user := users.of_disk(disk, (await _look(run, disk))[1]):
             return f"{user} refers to {disk.described}, which has a pool of that name. Choose another name"
+    return ""
+
+
+def _not_in_use(pool: Content, holders: Sequence[Disk]) -> str:
     command = "zpool import" if pool.kind == ZFS else "vgs"
     places = listed([disk.described for disk in holders])
     return f"it is on {places}, but not in use. `{command}` on the node shows its state"

@@ -183,6 +183,12 @@ class DeclaredHosts:
             )
         if host is not None:
             notes += type_notes(self.server_types, host, after)
+            named, learned = host.options.disks, split(after)[1].disks
+            if named and learned and named != learned:
+                notes.append(
+                    f"The file names no disks for {host.hostname}, so a rebuild erases {listed(learned)} "
+                    f"again, instead of {listed(named)}. To avoid that, write `disks` under `options`."
+                )
         return HostChange(hostname=after.hostname, is_new=host is None, fields=fields, notes=notes)
 
 

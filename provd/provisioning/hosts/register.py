@@ -23,7 +23,7 @@ from provd.domain.provisioning.declared_options import (
     with_learned,
 )
 from provd.provisioning.hosts.allocator import Allocator
-from provd.provisioning.hosts.server_type import IMPORTED, awaits_type, with_type
+from provd.provisioning.hosts.server_type import IMPORTED, awaits_type, has_too_few_disks, with_type
 from provd.provisioning.hosts.used_names import UsedNames
 from provd.store import hosts, operations
 from provd.store.baremetal import identities
@@ -143,7 +143,11 @@ class HostRegistry:
             )
         new = declare(host, differences(host.declared, without_passwords(wanted.options)))
         if operations.last_kind(change.db, host.id) is None:
-            new = with_learned(new, without_passwords(wanted.learned))
+            learned = without_passwords(wanted.learned)
+            server_type = self._server_types.current.get(wanted.server_type)
+            if server_type is not None and has_too_few_disks(learned, server_type):
+                learned = evolve(learned, disks=None)
+            new = with_learned(new, learned)
         if wanted.server_type != host.server_type:
             new = self._change_type(change, new, wanted.server_type, by, allocator)
         host = self._save(change, host, new, wanted.options, by)

@@ -6,10 +6,10 @@ from attrs import evolve
 
 from provd.admin.settings import keys
 from provd.admin.settings.settings import DEFAULT_TYPE, Settings
-from provd.config.server_types import ServerTypes
+from provd.config.server_types import ServerType, ServerTypes
 from provd.domain.baremetal.hardware import Link, management_link
 from provd.domain.errors import Invalid
-from provd.domain.hosts import Host, Mac
+from provd.domain.hosts import Host, HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.declared_options import without_system
 from provd.domain.text.wording import listed
@@ -36,6 +36,12 @@ def awaits_type(db: Db, server_types: ServerTypes, host: Host) -> bool:
     return is_unused and is_placeholder(server_types, host.server_type)
 
 
+def has_too_few_disks(options: HostOptions, server_type: ServerType) -> bool:
+    """Whether the options name one disk, and leave the file system to a type that needs several."""
+    needs_several = len(server_type.disks or ()) > 1 or server_type.raid not in (None, "raid0")
+    return needs_several and len(options.disks or ()) == 1 and options.filesystem is None
+
+
 def with_type(db: Db, server_types: ServerTypes, host: Host, key: str, allocator: Allocator) -> Host:
     """Return the host with the existing server type `key`, and with an address of its range if it needs one.
 
@@ -43,8 +49,7 @@ def with_type(db: Db, server_types: ServerTypes, host: Host, key: str, allocator
     """
     old = server_types.of(host)
     new = server_types.current[key]
-    needs_several = len(new.disks or ()) > 1 or new.raid not in (None, "raid0")
-    if needs_several and len(host.options.disks or ()) == 1 and awaits_type(db, server_types, host):
+    if has_too_few_disks(host.options, new) and awaits_type(db, server_types, host):
         host = without_system(host)
     host = allocator.readdressed(host, old.addresses if old is not None else None, new.addresses)
     return evolve(host, server_type=key)

@@ -93,7 +93,6 @@ async def test_what_provd_cannot_know_or_change_is_never_a_success(tmp_path):
 
         nas = {"id": "nas", "server": "nas.lan", "export": "/a", "content": ["iso"]}
         assert (await with_profile({"storage": [nas]}, "--all")).status == 0
-        operations = await world.call("GET", "/api/operations")
         kept = await with_profile({"storage": [nas | {"export": "/b"}]}, "--all")
-        assert (kept.status, await world.call("GET", "/api/operations")) == (1, operations)
+        assert (kept.status, "nuc1 still has 1 difference" in kept.err) == (1, True)
         assert "nuc1 still has 1 difference" in (await command("nuc1", "--wait")).err

@@ -122,7 +122,7 @@ async def test_a_plain_installation_leaves_a_rule_to_a_confirmation(tmp_path):
         assert (await world.call("GET", f"/api/hosts/{host['id']}/leftovers"))["leftovers"] == []
 
 
-@pytest.mark.parametrize("evidence", ["profile", "storage", "configuration backup", "guest"])
+@pytest.mark.parametrize("evidence", ["profile", "storage", "disk", "configuration backup", "guest"])
 async def test_a_pool_that_the_host_has_had_is_not_created_again(tmp_path, evidence):
     async with open_world(tmp_path, trusted=True) as world:
         machine, host = await installed(world)
@@ -132,6 +132,11 @@ async def test_a_pool_that_the_host_has_had_is_not_created_again(tmp_path, evide
         elif evidence == "storage":
             write_data(machine, "sda", Kind.ZFS, "tank")
             await describe(world, host, {"id": "tank", "pool": "tank", "content": ["images"]})
+            await apply(world, host)
+        elif evidence == "disk":
+            write_data(machine, "sda", Kind.ZFS, "tank")
+            await describe(world, host, pool("tank", "DATASDA"))
+            export(machine, "sda")
             await apply(world, host)
         elif evidence == "guest":
             with world.cluster.edit() as state:

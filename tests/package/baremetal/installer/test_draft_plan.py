@@ -99,4 +99,4 @@ def test_an_error_names_the_type_and_the_next_step():
 def test_the_only_blank_disk_is_left_to_its_pool():
     server_type = evolve(TYPE, boot_disk="system disk", profile=Profile(storage=(TANK,)))
     draft = draft_plan(CONFIG, server_type, HOST, evolve(INSPECTION, machine=Identity(disks=DISKS[2:4])))
-    assert (draft.plan.disks, [disk.device for disk in draft.candidates]) == ((), ["/dev/sdc"])
+    assert (draft.plan.disks, [*draft.candidates]) == ((), [])

@@ -9,6 +9,7 @@ import pytest
 from package.web.page_lab import get, host_in, register
 from provd.domain.hosts import HostId, Mac
 from provd.domain.lifecycle import State
+from provd.domain.provisioning.layout import Layout
 from provd.parts import Parts
 from provd.store import hosts, operations
 from provd.store.database import now
@@ -268,6 +269,24 @@ async def test_a_host_that_is_there_already_learns_what_it_lacks(parts: Parts) -
     assert await options(parts) == expected
 
 
+@pytest.mark.parametrize(("found", "is_taken"), [(("/dev/sdb", "/dev/sda"), True), (("NEW1", "NEW2"), False)])
+async def test_an_imported_node_learns_its_mirror_if_it_still_has_it(parts, found, is_taken):
+    await apply(parts, BARE)
+    layout = Layout(filesystem="zfs", raid="raid1", disks=found)
+    await parts.store.write(lambda db: hosts.set_layout(db, HostId(1), layout))
+    await apply(parts, BARE | {"learned": LEARNED})
+    assert await options(parts) == (LEARNED if is_taken else {"address": LEARNED["address"]})
+
+
+async def test_the_plan_says_that_a_file_without_disks_returns_to_the_learned_one(parts):
+    await apply(parts, BARE | {"learned": {"disks": ["OLD1"]}})
+    await send(parts, "POST", "/edit", {"disks": ["NEW1"]})
+    [note] = (await apply(parts, BARE, query="dry_run=true"))["notes"]
+    assert "a rebuild erases OLD1 again, instead of NEW1" in note
+    followed = await apply(parts, BARE | {"options": {"disks": ["NEW1"]}})
+    assert (followed["notes"], await options(parts)) == ([], {"disks": ["NEW1"]})
+
+
 async def test_dhcp_and_an_address_exclude_each_other(parts: Parts) -> None:
     await apply(parts, BARE | {"options": {"dhcp": True, "address": OTHER_ADDRESS}}, status=422)
 
@@ -307,5 +326,6 @@ async def test_an_imported_node_keeps_its_disk_unless_its_type_needs_several(
         assert edited["options"] == {}
         assert "instead of OWN1" in edited["notes"][0]
         await apply(parts, imported)
-        await apply(parts, imported | {"server_type": "rack"})
-        assert await options(parts) == {}
+        for _ in range(2):
+            await apply(parts, imported | {"server_type": "rack"})
+            assert await options(parts) == {}
