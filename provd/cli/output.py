@@ -113,7 +113,7 @@ def read_password(file: IO[bytes]) -> str:
         raise click.BadParameter(f"its first line is larger than {LARGEST_CREDENTIAL} bytes")
     try:
         return decode_text(line.removesuffix(b"\n")).rstrip("\r\t")
-    except UnicodeDecodeError as exc:
+    except UnicodeError as exc:
         raise click.BadParameter("it is not UTF-8 text") from exc
 
 

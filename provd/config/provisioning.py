@@ -464,7 +464,7 @@ def read_credential(
         file = credentials_dir / name
     try:
         content = decode_text(read_file(file, LARGEST_CREDENTIAL, private=explicit))
-    except UnicodeDecodeError as exc:
+    except UnicodeError as exc:
         raise ConfigError(f"{file}: the {name} in it is not UTF-8 text") from exc
     except (OSError, ValueError) as exc:
         raise ConfigError(f"{file}: the {name} in it cannot be read: {error_reason(exc)}") from exc

@@ -13,8 +13,7 @@ from provd.config.yaml_types import Unquoted, WordInBraces, typed
 from provd.domain.errors import ConfigError
 from provd.domain.text import input_parser
 from provd.domain.text.input_parser import InputErrors, KeyPath, show_path
-from provd.domain.text.printable import name_of
-from provd.system.small_files import decode_text, error_reason, read_at_most, read_file
+from provd.system.small_files import error_reason, read_at_most, read_file
 
 T = TypeVar("T")
 PARSER = input_parser.new_parser(strict=True, not_given=input_parser.EMPTY)
@@ -62,8 +61,7 @@ class Document:
         self.problems: list[Problem] = []
         self.lines: dict[KeyPath, int] = {(): 1}
         self.inherited: set[KeyPath] = set()
-        text = self.decode(self.read(file))
-        node = self.compose(text)
+        node = self.compose(self.read(file))
         if node is None or node.tag == _NULL:  # Only comments, or `---`.
             node = yaml.MappingNode("tag:yaml.org,2002:map", [])
         if not isinstance(node, yaml.MappingNode):
@@ -71,9 +69,7 @@ class Document:
         values = self.mapping(node, ())
         self.values = {key: value for key, value in values.items() if not key.startswith(EXTENSION)}
         self.anchored = {
-            (yaml_syntax.name_of(key),)
-            for key, value in node.value
-            if text.startswith("&", value.start_mark.index)
+            (yaml_syntax.name_of(key),) for key, value in node.value if yaml_syntax.has_anchor(value)
         }
 
     def broken(self, line: int, reason: str) -> ConfigError:
@@ -90,20 +86,13 @@ class Document:
         except (OSError, ValueError) as exc:
             raise ConfigError(f"{self.source}: cannot be read: {error_reason(exc)}") from exc
 
-    def decode(self, data: bytes) -> str:
-        """Decode the file's bytes to text. Raises `ConfigError` with the line of the first invalid byte."""
-        try:
-            return decode_text(data)
-        except UnicodeDecodeError as exc:
-            raise self.broken(1 + data.count(b"\n", 0, exc.start), "is not UTF-8 text") from exc
-
-    def compose(self, text: str) -> yaml.Node | None:
-        """Parse the text into a tree of YAML nodes.
+    def compose(self, data: bytes) -> yaml.Node | None:
+        """Parse the file into a tree of YAML nodes.
 
         A syntax error raises `ConfigError` with its line and advice.
         """
         try:
-            return yaml_syntax.compose(text, self.limit)
+            return yaml_syntax.compose(data, self.limit)
         except yaml.MarkedYAMLError as exc:
             mark = exc.problem_mark or exc.context_mark
             # Not str(exc): that quotes the line, which may hold a hash.
@@ -113,8 +102,7 @@ class Document:
             reason += next((f": {advice}" for words, advice in ADVICE.items() if words in reason), "")
             raise self.broken(mark.line + 1 if mark else 1, reason) from exc
         except yaml.reader.ReaderError as exc:
-            line = 1 + text.count("\n", 0, exc.position)
-            raise self.broken(line, f"has {name_of(text[exc.position])}, which YAML does not allow") from exc
+            raise self.broken(1 + data.count(b"\n", 0, exc.position), "is not UTF-8 text") from exc
         except (yaml.YAMLError, ValueError, OverflowError, RecursionError) as exc:
             # PyYAML raises these for huge numbers in escapes and directives.
             raise self.broken(1, "is not YAML") from exc

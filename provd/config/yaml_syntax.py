@@ -5,6 +5,8 @@ from typing import cast
 
 import yaml
 
+from provd.domain.text import printable
+
 DEEPEST_NESTING = 8
 """The most levels of nesting.
 
@@ -22,16 +24,20 @@ class InheritedKey(yaml.ScalarNode):
     """A key that a mapping has from `<<`."""
 
 
-def compose(text: str, limit: int) -> yaml.Node | None:
-    """Parse YAML text into a tree of nodes, or None if it is empty. Raises `yaml.YAMLError`.
+def compose(data: bytes, limit: int) -> yaml.Node | None:
+    """Parse a YAML file into a tree of nodes, or None if it is empty. Raises `yaml.YAMLError`.
 
     `limit` is the largest size with all aliases written out.
     """
-    loader = LimitedLoader(with_plain_spaces(text), limit)
+    loader = LimitedLoader(data, limit)
     try:
         return loader.get_single_node()
     finally:
         loader.dispose()
+
+
+def has_anchor(node: yaml.Node) -> bool:
+    return str(node.start_mark.buffer).startswith("&", node.start_mark.pointer)
 
 
 def yaml_error(mark: yaml.Mark, reason: str) -> yaml.MarkedYAMLError:
@@ -77,14 +83,21 @@ class LimitedLoader(yaml.SafeLoader):
     It does not use libyaml's loader, which recurses in C, so that deep nesting crashes it.
     """
 
-    def __init__(self, text: str, limit: int) -> None:
-        super().__init__(text)
+    def __init__(self, data: bytes, limit: int) -> None:
+        super().__init__(data)
+        self.buffer = with_plain_spaces(self.buffer.removeprefix("\ufeff").removesuffix("\0")) + "\0"
         self.limit = limit
         self.depth = 0
         self.size = 0
         """The size of the values so far and their separators, with aliases written out."""
         self.sizes: dict[str, int] = {}
         """The size of each anchor's value, once that is complete."""
+
+    def check_printable(self, data: str) -> None:
+        """Raise a YAML error with the line and the name of a character that YAML does not allow."""
+        if found := self.NON_PRINTABLE.search(data):
+            mark = yaml.Mark("", found.start(), data.count("\n", 0, found.start()), 0, None, 0)
+            raise yaml_error(mark, f"has {printable.name_of(found[0])}, which YAML does not allow")
 
     def compose_node(self, parent: yaml.Node | None, index: yaml.Node | int | None) -> yaml.Node:
         """Build the next node as PyYAML does, but count its size and depth, and resolve `<<`.

@@ -39,13 +39,6 @@ def ssh_string(value: bytes) -> bytes:
     return struct.pack(">I", len(value)) + value
 
 
-def armored(blob: bytes) -> str:
-    """Return the PEM form of an unencrypted OpenSSH private key: base64 in lines of 70 characters."""
-    text = b64encode(blob).decode()
-    lines = [text[i : i + 70] for i in range(0, len(text), 70)]
-    return "\n".join(["-----BEGIN OPENSSH PRIVATE KEY-----", *lines, "-----END OPENSSH PRIVATE KEY-----", ""])
-
-
 @frozen
 class KeyPair:
     """An ed25519 pair, kept as its 32-byte seed (RFC 8032 §5.1.5)."""
@@ -79,13 +72,12 @@ class KeyPair:
         return f"{ALGORITHM} {self.body} {self.comment}"
 
     def private_openssh(self) -> str:
-        """Return the unencrypted private key in OpenSSH's format (PROTOCOL.key)."""
-        check = bytes(8)  # two equal integers, used to check the passphrase
-        secret = check + self.blob + ssh_string(self.seed + self.public) + ssh_string(self.comment.encode())
-        padding = bytes(range(1, 1 + -len(secret) % 8))
-        nothing = ssh_string(b"none") + ssh_string(b"none") + ssh_string(b"")  # cipher, KDF, its options
-        one_key = struct.pack(">I", 1) + ssh_string(self.blob)
-        return armored(b"openssh-key-v1\0" + nothing + one_key + ssh_string(secret + padding))
+        """Return the unencrypted private key in OpenSSH's format, without the comment."""
+        from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+        from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+
+        key = Ed25519PrivateKey.from_private_bytes(self.seed)
+        return key.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption()).decode()
 
 
 class Seal:

@@ -1,6 +1,5 @@
 """Reads files that fit in memory, each up to its limit, and decodes text as editors save it."""
 
-import codecs
 import os
 import pwd
 import shlex
@@ -81,10 +80,14 @@ def read_at_most(file: IO[bytes], limit: int) -> bytes:
 def decode_text(data: bytes) -> str:
     """Decode UTF-8, or UTF-16 as Windows PowerShell writes it, and drop the byte order mark.
 
-    Raises `UnicodeDecodeError`.
+    Raises `UnicodeError`.
     """
-    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    return data.decode("utf-16") if is_utf16 else data.decode().removeprefix("\ufeff")
+    from charset_normalizer import from_bytes
+
+    # With further encodings to guess from, it would change one in six passwords that are not ASCII.
+    if (text := from_bytes(data, cp_isolation=["utf_8", "utf_16"]).best()) is None:
+        raise UnicodeError("it is not UTF-8 text")
+    return str(text)
 
 
 def error_reason(exc: OSError | ValueError) -> str:

@@ -1,15 +1,11 @@
 """The name of this machine's time zone, so that another machine can keep its times."""
 
-import os
 from collections.abc import Iterator
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta, tzinfo
-from pathlib import Path
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from provd.domain.provisioning.timezones import TIMEZONES
-
-LOCALTIME = Path("/etc/localtime")
 
 
 def zone_named(name: str | None) -> tzinfo | None:
@@ -32,11 +28,13 @@ def local_zone_name(at: datetime) -> str | None:
 
 
 def _candidates() -> Iterator[str]:
-    """Yield zone names to try for this machine: from $TZ and /etc/localtime, UTC, then all, Europe first.
+    """Yield zone names to try for this machine: the configured one, UTC, then all, Europe first.
 
-    The machine may have a copy of the zone's file, or a name that newer systems have dropped.
+    In Docker, the host's zone is often mounted over the file of the configured one.
     """
-    for named in (os.environ.get("TZ", "").lstrip(":"), os.path.realpath(LOCALTIME)):
-        yield named.rpartition("zoneinfo/")[2]
+    from tzlocal import get_localzone_name
+
+    with suppress(ZoneInfoNotFoundError):
+        yield get_localzone_name()
     yield "UTC"
     yield from sorted(TIMEZONES, key=lambda name: (not name.startswith("Europe/"), name))

@@ -164,8 +164,8 @@ class Settings:
 
     async def set_root_password(self, password: Secret, *, by: str) -> None:
         """Store the hash of the root password for new hosts."""
-        if len(password.reveal()) not in PASSWORD_LENGTHS:
-            reason = f"must have {PASSWORD_LENGTHS[0]} to {PASSWORD_LENGTHS[-1]} characters"
+        if len(password.reveal()) not in PASSWORD_LENGTHS or "\0" in password.reveal():
+            reason = f"must have {PASSWORD_LENGTHS[0]} to {PASSWORD_LENGTHS[-1]} characters that you can type"
             raise Invalid(f"password: {reason}", "password", [(("password",), reason)])
         hashed = await trio.to_thread.run_sync(hash_password, password)
         await self.change({keys.ROOT_HASH: hashed.reveal()}, by=by)

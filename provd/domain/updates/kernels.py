@@ -1,11 +1,10 @@
 """The installed kernels of a node, and which of them it no longer needs."""
 
 from collections.abc import Iterable
-from functools import cmp_to_key
 
 from attrs import frozen
 
-from provd.domain.updates.versions import is_older
+from provd.domain.updates.versions import order_of
 
 NEWEST_KEPT = 2
 """How many of the newest kernels stay. proxmox-boot-tool has as many in its menu."""
@@ -13,12 +12,7 @@ NEWEST_KEPT = 2
 
 def oldest_first(releases: Iterable[str]) -> list[str]:
     """Sort kernel releases by Debian's version order, the oldest first."""
-
-    def compare(release: str, other: str) -> int:
-        """Return -1, 0 or 1 if the first release is older than, equal to or newer than the other."""
-        return is_older(other, release) - is_older(release, other)
-
-    return sorted(releases, key=cmp_to_key(compare))
+    return sorted(releases, key=order_of)
 
 
 @frozen

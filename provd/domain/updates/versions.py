@@ -2,9 +2,10 @@
 
 import re
 from collections.abc import Collection, Iterable, Mapping
-from itertools import zip_longest
+from functools import lru_cache
 
 from attrs import frozen
+from debian.debian_support import Version
 
 Versions = Mapping[str, str]
 """The versions of installed packages, by name."""
@@ -58,37 +59,23 @@ def may_lack_machine(machine: str, own: Versions, others: Versions) -> bool:
     pinned = re.search(r"-(\d+\.\d+)[\d.]*(\+pve[1-9])?", machine)
     if pinned is None:
         return False
-    qemu = ".".join(_parts(own.get("pve-qemu-kvm", ""))[1].split(".")[:2])
+    qemu = ".".join(str(order_of(own.get("pve-qemu-kvm", "")).upstream_version).split(".")[:2])
     if pinned[1] == qemu:
         return bool(pinned[2] and lags(own, others, ["qemu-server"]))
     return is_older(qemu, pinned[1])
 
 
 def is_older(version: str, other: str) -> bool:
-    """Whether `version` is older than `other`, by the rules of deb-version(7)."""
-    for part, other_part in zip(_parts(version), _parts(other), strict=True):
-        for run, other_run in zip_longest(_runs(part), _runs(other_part), fillvalue=([0], 0)):
-            if run != other_run:
-                return run < other_run
-    return False
+    return order_of(version) < order_of(other)
 
 
-def _parts(version: str) -> tuple[str, str, str]:
-    """Split a Debian version into epoch, upstream version and revision."""
-    epoch, rest = version.split(":", 1) if ":" in version else ("", version)
-    upstream, revision = rest.rsplit("-", 1) if "-" in rest else (rest, "")
-    return epoch, upstream, revision
+@lru_cache(maxsize=4096)
+def order_of(text: str) -> Version:
+    """Return the place of a version or kernel release in the order of deb-version(7).
 
-
-def _runs(part: str) -> list[tuple[list[int], int]]:
-    """Split a part of a Debian version into sortable pairs of text and number.
-
-    A tilde sorts before the end of a text, and letters before other signs.
+    Any other text comes first, as the empty one does that stands for an unknown version.
     """
-    return [
-        (
-            [-1 if char == "~" else ord(char) + (0 if char.isalpha() else 256) for char in text] + [0],
-            int(digits or 0),
-        )
-        for text, digits in re.findall(r"([^0-9]*)([0-9]{0,100})", part)
-    ]
+    try:
+        return Version(text.replace("_", "+"))  # Only the release of a kernel can have an underscore.
+    except ValueError:
+        return Version("0~~")

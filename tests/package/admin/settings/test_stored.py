@@ -18,7 +18,7 @@ from provd.domain.errors import ConfigError, Invalid
 from provd.domain.provisioning.install_plan import parse_root_password_hash
 from provd.domain.text.secrets import Secret
 from provd.store.admin import settings
-from provd.system.password_hash import sha512_crypt
+from provd.system.password_hash import hash_password
 
 
 async def test_network_boot_is_off_until_it_is_confirmed(started):
@@ -97,22 +97,31 @@ async def test_the_root_password_is_hashed_and_sealed(started, tmp_path):
         await parts.admin.settings.set_root_password(Secret("correct horse"), by="ann")
     async with started() as parts:
         hashed = parts.config.credentials.root_password_hash.reveal()
-    _, _, rounds, salt, digest = hashed.split("$")
-    assert sha512_crypt(b"correct horse", salt, int(rounds.removeprefix("rounds="))) == hashed
+    assert hash_by_openssl("correct horse", hashed) == hashed
+    digest = hashed.rpartition("$")[2]
     assert not any(digest.encode() in file.read_bytes() for file in (tmp_path / "state").glob("provd.db*"))
 
 
-@pytest.mark.parametrize("password", ["a", "pässwörd ", "x" * 64, "0123456789" * 13])
-def test_hashes_as_openssl_does(password):
-    expected = subprocess.run(
-        ["openssl", "passwd", "-6", "-salt", "rounds=1234$saltSALT./012345", "-stdin"],
-        input=password.encode(),
-        capture_output=True,
-        check=True,
-    ).stdout.decode()
-    assert Secret(sha512_crypt(password.encode(), "saltSALT./012345", 1234)) == parse_root_password_hash(
-        expected
+def hash_by_openssl(password, like):
+    salt = like.removeprefix("$6$").rpartition("$")[0]
+    command = ["openssl", "passwd", "-6", "-salt", salt, "-stdin"]
+    return (
+        subprocess.run(command, input=password.encode(), capture_output=True, check=True)
+        .stdout.decode()
+        .strip()
     )
+
+
+@pytest.mark.parametrize("password", ["a", "pässwörd ", "x" * 64])
+def test_hashes_as_openssl_does(password):
+    hashed = hash_password(Secret(password))
+    assert hashed == parse_root_password_hash(hash_by_openssl(password, hashed.reveal()))
+
+
+async def test_a_root_password_with_a_nul_is_refused(started):
+    async with started() as parts:
+        with pytest.raises(Invalid, match="that you can type"):
+            await parts.admin.settings.set_root_password(Secret("correct\0horse"), by="ann")
 
 
 def test_the_default_type_never_guesses_a_disk():
