@@ -16,16 +16,16 @@ from provd.domain.operations import Kind, Operation
 from provd.domain.text.wording import listed
 from provd.domain.updates.packages import UpdatePreview
 from provd.operations.runner import Operations
-from provd.provisioning.preflight.checks import (
+from provd.provisioning.preflight.checks.data import disks
+from provd.provisioning.preflight.checks.installer import (
     boot_mode,
-    disks,
     image,
     installation,
-    membership,
-    network,
     processor,
     secure_boot,
 )
+from provd.provisioning.preflight.checks.joining import membership
+from provd.provisioning.preflight.checks.networking import network
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.rehearsal.options import RehearsalOptions

@@ -26,7 +26,7 @@ from provd.host_os.apt.commands import READ_SECONDS
 from provd.host_os.kernels.pins import check_unpin
 from provd.host_os.next_boot.checks import check_next_boot
 from provd.host_os.next_boot.facts import read_next_boot
-from provd.provisioning.preflight.checks.own_machine import check_provd
+from provd.provisioning.preflight.checks.leaving.own_machine import check_provd
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport

@@ -40,8 +40,8 @@ from provd.provisioning.add.new_pools import can_confirm, new_pools, pool_warnin
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.needs_live_system import LiveImages, without_inspection
-from provd.provisioning.preflight.checks.membership import other_node
-from provd.provisioning.preflight.checks.traffic import asks_for_network
+from provd.provisioning.preflight.checks.joining.membership import other_node
+from provd.provisioning.preflight.checks.networking.traffic import asks_for_network
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.profile_rows import profile_rows
 from provd.provisioning.preflight.run import run_checks

@@ -8,8 +8,8 @@ from provd.domain.text.wording import listed
 from provd.host_os.config_backup.browse.diff_versions import machine_of
 from provd.host_os.restore import network
 from provd.provisioning.manual_install.target import ManualSystem
-from provd.provisioning.preflight.checks.layout import LOCAL_STORAGE
-from provd.provisioning.preflight.checks.storage import adds_storage, how_to_restrict
+from provd.provisioning.preflight.checks.data.layout import LOCAL_STORAGE
+from provd.provisioning.preflight.checks.joining.storage import adds_storage, how_to_restrict
 from provd.provisioning.preflight.facts import RebuildFacts
 
 

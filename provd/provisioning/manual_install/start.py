@@ -19,9 +19,9 @@ from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.manual_install.log_in import with_temporary_key
 from provd.provisioning.manual_install.target import ManualInstallReader, ManualLogin, ManualSystem
-from provd.provisioning.preflight.checks.new_node import takes_repository
-from provd.provisioning.preflight.checks.qdevice import has_qdevice
-from provd.provisioning.preflight.checks.storage import adds_storage
+from provd.provisioning.preflight.checks.joining.new_node import takes_repository
+from provd.provisioning.preflight.checks.joining.qdevice import has_qdevice
+from provd.provisioning.preflight.checks.joining.storage import adds_storage
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport, run_checks

@@ -6,7 +6,9 @@ from provd.baremetal.images.files import IMPORT_AGAIN
 from provd.domain.errors import CannotInstall, ClusterFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.operations import Kind
-from provd.provisioning.preflight.checks import image, installation, network, secure_boot, workload
+from provd.provisioning.preflight.checks.installer import image, installation, secure_boot
+from provd.provisioning.preflight.checks.leaving import workload
+from provd.provisioning.preflight.checks.networking import network
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.proxmox.context import OperationContext

@@ -7,7 +7,7 @@ from attrs import evolve
 from provd.baremetal.installer.plan import OLD_SYSTEM
 from provd.domain.failures import NoPlan
 from provd.domain.provisioning.plan_rows import PlanRowView, plan_rows
-from provd.provisioning.preflight.checks.network import kept_address
+from provd.provisioning.preflight.checks.networking.network import kept_address
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.profile_rows import profile_rows
 

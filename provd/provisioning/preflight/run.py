@@ -16,38 +16,36 @@ from provd.domain.text.wording import counted, listed
 from provd.domain.updates.packages import UpdatePreview
 from provd.provisioning.manual_install.checks import check_target
 from provd.provisioning.manual_install.sheet.offer import with_usb_stick
-from provd.provisioning.preflight.checks import (
+from provd.provisioning.preflight.checks.data import (
     boot,
-    boot_mode,
-    ceph,
-    cluster,
     disk_data,
     disks,
-    ha_at_join,
-    identity,
+    layout,
+    old_system,
+    restore,
+    way_back,
+)
+from provd.provisioning.preflight.checks.installer import (
+    boot_mode,
     image,
     installation,
-    inventory,
-    layout,
-    membership,
-    network,
-    new_node,
-    old_system,
-    only_node,
-    own_machine,
     processor,
-    qdevice,
-    quorum,
-    reachability,
-    replication,
-    restore,
     secure_boot,
     server_type,
-    storage,
-    traffic,
-    way_back,
-    workload,
 )
+from provd.provisioning.preflight.checks.joining import (
+    cluster,
+    ha_at_join,
+    identity,
+    inventory,
+    membership,
+    new_node,
+    qdevice,
+    quorum,
+    storage,
+)
+from provd.provisioning.preflight.checks.leaving import ceph, only_node, own_machine, replication, workload
+from provd.provisioning.preflight.checks.networking import network, reachability, traffic
 from provd.provisioning.preflight.facts import RebuildFacts
 
 CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (

@@ -19,7 +19,7 @@ from provd.domain.hosts import HostId
 from provd.domain.provisioning.plan_rows import PlanRowView
 from provd.domain.provisioning.restore import Restore, describe_root_password
 from provd.host_os.restore.preview import PreviewItem, RestorePreview
-from provd.provisioning.preflight.checks.restore import rebuild_forecast
+from provd.provisioning.preflight.checks.data.restore import rebuild_forecast
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.plan_rows import rebuild_rows
 from provd.provisioning.preflight.run import PreflightReport

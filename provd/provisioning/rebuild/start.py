@@ -26,13 +26,13 @@ from provd.domain.text.secrets import Secret
 from provd.domain.updates.rollout import NodeOptions, Rollout
 from provd.operations.runner import Operations
 from provd.provisioning.needs_live_system import LiveImages
-from provd.provisioning.preflight.checks.ceph import runs_ceph
-from provd.provisioning.preflight.checks.disk_data import guarded_selection
-from provd.provisioning.preflight.checks.installation import accepted_boot_doubts
-from provd.provisioning.preflight.checks.network import kept_address
-from provd.provisioning.preflight.checks.new_node import takes_repository
-from provd.provisioning.preflight.checks.qdevice import has_qdevice
-from provd.provisioning.preflight.checks.storage import adds_storage
+from provd.provisioning.preflight.checks.data.disk_data import guarded_selection
+from provd.provisioning.preflight.checks.installer.installation import accepted_boot_doubts
+from provd.provisioning.preflight.checks.joining.new_node import takes_repository
+from provd.provisioning.preflight.checks.joining.qdevice import has_qdevice
+from provd.provisioning.preflight.checks.joining.storage import adds_storage
+from provd.provisioning.preflight.checks.leaving.ceph import runs_ceph
+from provd.provisioning.preflight.checks.networking.network import kept_address
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport, run_checks

@@ -21,7 +21,7 @@ from provd.domain.operations import Guests, Kind, Operation, OperationOptions, S
 from provd.domain.text.secrets import Secret
 from provd.operations.runner import Operations
 from provd.provisioning.needs_live_system import LiveImages
-from provd.provisioning.preflight.checks.membership import other_node
+from provd.provisioning.preflight.checks.joining.membership import other_node
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.wipe.disks import known_disks
 from provd.provisioning.wipe.options import WipeOptions

@@ -9,17 +9,10 @@ from provd.domain.recovery.move import Move
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.channels import use_option
 from provd.domain.text.wording import listed
-from provd.provisioning.preflight.checks import (
-    ceph,
-    cluster,
-    installation,
-    old_system,
-    only_node,
-    own_machine,
-    quorum,
-    restore,
-    workload,
-)
+from provd.provisioning.preflight.checks.data import old_system, restore
+from provd.provisioning.preflight.checks.installer import installation
+from provd.provisioning.preflight.checks.joining import cluster, quorum
+from provd.provisioning.preflight.checks.leaving import ceph, only_node, own_machine, workload
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.updates.checks import check_running_node

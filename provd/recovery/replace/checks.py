@@ -27,9 +27,10 @@ from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.channels import use_option
 from provd.domain.text.wording import capitalized, duration, listed
 from provd.host_os.restore import network
-from provd.provisioning.preflight.checks import installation, reachability
-from provd.provisioning.preflight.checks.ceph import packages
-from provd.provisioning.preflight.checks.disks import unfit_for_original
+from provd.provisioning.preflight.checks.data.disks import unfit_for_original
+from provd.provisioning.preflight.checks.installer import installation
+from provd.provisioning.preflight.checks.leaving.ceph import packages
+from provd.provisioning.preflight.checks.networking import reachability
 from provd.provisioning.preflight.run import PreflightReport, run_checks
 from provd.proxmox.read.node.risks import Risks
 from provd.recovery.replace import guest_checks

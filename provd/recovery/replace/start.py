@@ -18,7 +18,7 @@ from provd.domain.recovery.replace import GuestRestore, NewMachine, Replacement,
 from provd.host_os.config_backup.browse.diff_versions import ROOT_KEY, machine_of
 from provd.operations.runner import Operations
 from provd.provisioning.manual_install.log_in import with_temporary_key
-from provd.provisioning.preflight.checks.storage import adds_storage
+from provd.provisioning.preflight.checks.joining.storage import adds_storage
 from provd.provisioning.preflight.run import PreflightReport
 from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.recovery.replace.checks import run_replacement_checks

@@ -8,7 +8,7 @@ import trio
 
 from deploy.lab.machine.boot.firmware import DISK
 from deploy.lab.machine.hardware import Nic
-from provd.provisioning.preflight.checks import installation
+from provd.provisioning.preflight.checks.installer import installation
 from scenarios.cluster.connecting import connect, hosts_of
 from scenarios.cluster.connecting import unconnected as unconnected
 from scenarios.steps.faults import install

@@ -4,7 +4,7 @@ from attrs import evolve
 
 from deploy.lab.machine.kernel_view import SECURE_BOOT
 from provd.domain.checks import Result
-from provd.provisioning.preflight.checks.secure_boot import secure_boot
+from provd.provisioning.preflight.checks.installer.secure_boot import secure_boot
 from provd.provisioning.selftest.checks import SelftestRequest
 from provd.proxmox.ssh.shell import shell
 from scenarios.cluster.connecting import connected

@@ -1,4 +1,4 @@
-"""The single preflight checks. Each is a function of the `RebuildFacts`, and returns None if it does not
+"""The preflight checks, by subject. Each is a function of the `RebuildFacts`, and returns None if it does not
 apply.
 
 Nothing is queried here: `preflight/collect.py` collects the facts, and `preflight/run.py` lists all checks in

@@ -16,8 +16,8 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.operations import Guests
-from provd.provisioning.preflight.checks.installation import boot_evidence
-from provd.provisioning.preflight.checks.workload import own_guest
+from provd.provisioning.preflight.checks.installer.installation import boot_evidence
+from provd.provisioning.preflight.checks.leaving.workload import own_guest
 
 ROOTFS = "rootfs: local-lvm:vm-100-disk-0,size=8G"
 FILMS = guest(100, ROOTFS, "mp0: /tank/photos,mp=/a", "mp1: local-lvm:b", "mp2: tank:c,backup=1", kind="lxc")

@@ -12,7 +12,8 @@ from provd.cluster.ok_to_stop.facts import Purpose, StopRequest
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.operations import Guests
-from provd.provisioning.preflight.checks import qdevice, quorum, replication
+from provd.provisioning.preflight.checks.joining import qdevice, quorum
+from provd.provisioning.preflight.checks.leaving import replication
 from provd.proxmox.read.cluster.fencing import Fencing
 from provd.recovery.replace import checks as replacement
 from provd.updates.checks import check_running_node

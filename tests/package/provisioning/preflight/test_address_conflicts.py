@@ -15,7 +15,7 @@ from provd.domain.guests.infrastructure_guests import (
 )
 from provd.domain.hosts import Mac
 from provd.provisioning.preflight import address_conflicts
-from provd.provisioning.preflight.checks.identity import address_in_use
+from provd.provisioning.preflight.checks.joining.identity import address_in_use
 from support.fake_root import FakeRoot
 from support.namespaces import bridge, namespaces, needs_namespaces
 

@@ -10,9 +10,9 @@ from provd.domain.disks.contents import LUKS, LVM, RUNNING_SYSTEM, ZFS, Content
 from provd.domain.disks.pool_member import PoolMember
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.layout import Layout
-from provd.provisioning.preflight.checks.boot import boot
-from provd.provisioning.preflight.checks.disks import disks
-from provd.provisioning.preflight.checks.layout import layout
+from provd.provisioning.preflight.checks.data.boot import boot
+from provd.provisioning.preflight.checks.data.disks import disks
+from provd.provisioning.preflight.checks.data.layout import layout
 from support.install_plan import PLAN
 
 POOL = Content(ZFS, "rpool")

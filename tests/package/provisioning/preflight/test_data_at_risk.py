@@ -26,7 +26,7 @@ from provd.domain.failures import NoAnswer
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.host_os.restore.preview import PreviewItem
-from provd.provisioning.preflight.checks.disk_data import guarded_selection
+from provd.provisioning.preflight.checks.data.disk_data import guarded_selection
 from provd.provisioning.preflight.known_system import NEW, USED, KnownSystem
 from provd.provisioning.preflight.run import run_checks
 

@@ -17,7 +17,7 @@ from provd.domain.provisioning.local_storage import (
 )
 from provd.domain.provisioning.profile import Profile
 from provd.operations.step import Situation
-from provd.provisioning.preflight.checks.storage import adds_storage, unusable_storage
+from provd.provisioning.preflight.checks.joining.storage import adds_storage, unusable_storage
 from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE

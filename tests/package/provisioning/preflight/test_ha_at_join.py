@@ -6,7 +6,7 @@ from attrs import evolve
 from package.provisioning.preflight.rebuild_facts import GOOD, SURVEY, cluster, with_facts
 from package.recovery.replace.replacement_facts import dead
 from provd.domain.cluster.cluster import HaRule, HaService
-from provd.provisioning.preflight.checks.ha_at_join import NAME, ha_at_join
+from provd.provisioning.preflight.checks.joining.ha_at_join import NAME, ha_at_join
 from provd.provisioning.preflight.run import run_checks
 from provd.recovery.replace.checks import run_replacement_checks
 

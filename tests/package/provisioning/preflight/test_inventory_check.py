@@ -6,7 +6,7 @@ from package.provisioning.preflight.rebuild_facts import GOOD
 from provd.config.inventory import Create, InfrastructureSection, Numeral
 from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import Identity
-from provd.provisioning.preflight.checks.inventory import inventory
+from provd.provisioning.preflight.checks.joining.inventory import inventory
 from provd.provisioning.preflight.run import JOINING, run_checks
 
 OWN = InfrastructureSection(

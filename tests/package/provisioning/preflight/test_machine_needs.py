@@ -12,8 +12,12 @@ from provd.domain.provisioning.profile import Profile
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.restore.network import with_nics
 from provd.host_os.restore.nics import PhysicalNic
-from provd.provisioning.preflight.checks.installation import boot_entry, boot_evidence, kernel_arguments
-from provd.provisioning.preflight.checks.network import kept_address, nic
+from provd.provisioning.preflight.checks.installer.installation import (
+    boot_entry,
+    boot_evidence,
+    kernel_arguments,
+)
+from provd.provisioning.preflight.checks.networking.network import kept_address, nic
 from provd.provisioning.preflight.install_facts import InstallFacts
 
 CARDS = [

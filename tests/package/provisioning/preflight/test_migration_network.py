@@ -11,7 +11,7 @@ from provd.domain.checks import Result
 from provd.domain.cluster.traffic_networks import TrafficNetwork
 from provd.domain.failures import NoAnswer
 from provd.domain.provisioning.restore import Restore
-from provd.provisioning.preflight.checks.traffic import MIGRATION_NETWORK, asks_for_network
+from provd.provisioning.preflight.checks.networking.traffic import MIGRATION_NETWORK, asks_for_network
 
 NETWORK = "10.0.21.0/24"
 WITH_ADDRESS = f"{PLAIN}; vmbr0.21: address 10.0.21.13/24"

@@ -18,7 +18,7 @@ from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore.plan import RestorePlan
-from provd.provisioning.preflight.checks import old_system
+from provd.provisioning.preflight.checks.data import old_system
 from provd.provisioning.preflight.fact_groups import Restoration
 from provd.proxmox.read.node.machine import CEPH
 from provd.proxmox.read.node.risks import Risks, parse_risks, risks_command

@@ -11,7 +11,7 @@ from provd.domain.disks.recognition import is_placeholder
 from provd.domain.disks.resolution import UnclearDisk
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.provisioning.boot_mode import BootMode
-from provd.provisioning.preflight.checks.disks import disks
+from provd.provisioning.preflight.checks.data.disks import disks
 from support.install_plan import PLAN
 
 SYSTEM = Disk(device="/dev/sda", serial="SYSTEM123", system=True)

@@ -7,7 +7,7 @@ from trio.testing import wait_all_tasks_blocked
 from package.provisioning.preflight.rebuild_facts import GOOD, with_facts
 from provd.cluster.drain.plan import GuestPlan
 from provd.domain.cluster.cluster import Guest
-from provd.provisioning.preflight.checks.own_machine import check_provd
+from provd.provisioning.preflight.checks.leaving.own_machine import check_provd
 from provd.store import run_marker
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store

@@ -27,9 +27,9 @@ from provd.domain.hosts import HostOptions
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.restore.address import choose_address
-from provd.provisioning.preflight.checks import reachability
-from provd.provisioning.preflight.checks.installation import boot_entry, boot_evidence
-from provd.provisioning.preflight.checks.network import kept_address
+from provd.provisioning.preflight.checks.installer.installation import boot_entry, boot_evidence
+from provd.provisioning.preflight.checks.networking import reachability
+from provd.provisioning.preflight.checks.networking.network import kept_address
 from provd.provisioning.preflight.fact_groups import Peer, Restoration
 from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.provisioning.preflight.run import run_checks

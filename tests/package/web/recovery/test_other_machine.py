@@ -10,7 +10,7 @@ from provd.domain.baremetal.identity import Identity
 from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.hosts import Mac
 from provd.domain.provisioning.layout import Layout
-from provd.provisioning.preflight.checks.secure_boot import secure_boot
+from provd.provisioning.preflight.checks.installer.secure_boot import secure_boot
 from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.recovery.replace.facts import OtherMachine, ReplaceRequest
 from provd.store import hosts

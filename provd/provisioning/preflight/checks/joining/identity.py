@@ -3,7 +3,7 @@
 from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.text.wording import listed
-from provd.provisioning.preflight.checks.network import chosen_address, node_address
+from provd.provisioning.preflight.checks.networking.network import chosen_address, node_address
 from provd.provisioning.preflight.facts import RebuildFacts
 
 

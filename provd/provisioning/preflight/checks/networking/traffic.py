@@ -12,7 +12,7 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.text.channels import use_option
 from provd.domain.text.wording import listed
 from provd.host_os.restore import network as old_network
-from provd.provisioning.preflight.checks.network import planned_addresses
+from provd.provisioning.preflight.checks.networking.network import planned_addresses
 from provd.provisioning.preflight.facts import RebuildFacts
 
 MIGRATION_NETWORK = "migration network"

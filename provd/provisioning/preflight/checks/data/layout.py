@@ -18,7 +18,7 @@ from provd.domain.provisioning.local_storage import (
 )
 from provd.domain.text.wording import listed
 from provd.host_os.system_disk import size
-from provd.provisioning.preflight.checks.storage import how_to_restrict
+from provd.provisioning.preflight.checks.joining.storage import how_to_restrict
 from provd.provisioning.preflight.facts import RebuildFacts
 
 LOCAL_STORAGE = {kind: storage.id for kind, storage in LOCAL_STORAGES.items()}

@@ -17,9 +17,9 @@ from provd.domain.text import wording
 from provd.domain.text.wording import listed
 from provd.host_os.restore import software
 from provd.provisioning.manual_install.sheet.offer import usb_stick_advice
-from provd.provisioning.preflight.checks.network import kept_address
-from provd.provisioning.preflight.checks.only_node import routers_shut_down
-from provd.provisioning.preflight.checks.reachability import switch_needs
+from provd.provisioning.preflight.checks.leaving.only_node import routers_shut_down
+from provd.provisioning.preflight.checks.networking.network import kept_address
+from provd.provisioning.preflight.checks.networking.reachability import switch_needs
 from provd.provisioning.preflight.facts import RebuildFacts, accept
 
 NEVER_SEEN = "has not reported its hardware yet"

@@ -7,8 +7,8 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import size
 from provd.host_os.restore.coverage import BACKUPS
 from provd.host_os.restore.preview import PreviewItem, RestorePreview
-from provd.provisioning.preflight.checks import layout
-from provd.provisioning.preflight.checks.network import kept_address
+from provd.provisioning.preflight.checks.data import layout
+from provd.provisioning.preflight.checks.networking.network import kept_address
 from provd.provisioning.preflight.facts import RebuildFacts
 
 

@@ -17,7 +17,7 @@ from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network
 from provd.host_os.restore.uplinks import Uplink
 from provd.provisioning.manual_install.sheet.offer import usb_stick_advice
-from provd.provisioning.preflight.checks.network import installer_nic, kept_address
+from provd.provisioning.preflight.checks.networking.network import installer_nic, kept_address
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.first_network import BRIDGE, keeps_guest_network, tag_number
 

@@ -22,7 +22,7 @@ from provd.domain.failures import NoPlan
 from provd.domain.provisioning.boot_mode import BootChoice, edit_command
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import capitalized, listed
-from provd.provisioning.preflight.checks.boot import new_system
+from provd.provisioning.preflight.checks.data.boot import new_system
 from provd.provisioning.preflight.facts import RebuildFacts
 
 BY_SERIAL = (

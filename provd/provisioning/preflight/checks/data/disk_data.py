@@ -11,7 +11,7 @@ from provd.domain.disks.recognition import is_called
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.failures import NoPlan
 from provd.domain.text.wording import capitalized, listed
-from provd.provisioning.preflight.checks.disks import BY_SERIAL
+from provd.provisioning.preflight.checks.data.disks import BY_SERIAL
 from provd.provisioning.preflight.facts import RebuildFacts
 
 

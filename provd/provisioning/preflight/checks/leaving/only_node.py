@@ -10,7 +10,7 @@ from provd.domain.checks import Check, blocked, impossible, warning
 from provd.domain.guests.infrastructure_guests import NETWORK, GuestRole, InfrastructureRole
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import listed
-from provd.provisioning.preflight.checks.ceph import runs_ceph
+from provd.provisioning.preflight.checks.leaving.ceph import runs_ceph
 from provd.provisioning.preflight.facts import RebuildFacts
 
 

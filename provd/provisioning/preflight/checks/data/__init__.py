@@ -1,0 +1,1 @@
+"""What a rebuild erases, what it keeps, and what comes back."""

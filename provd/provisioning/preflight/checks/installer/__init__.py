@@ -1,0 +1,1 @@
+"""Whether the machine can boot the installer, and be installed as planned."""

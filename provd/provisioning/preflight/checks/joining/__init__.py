@@ -1,0 +1,1 @@
+"""Whether the new system can join the cluster, and fits it."""

@@ -1,0 +1,1 @@
+"""What depends on a node while it is away."""
