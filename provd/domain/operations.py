@@ -272,7 +272,15 @@ class Safeguards:
     None: an earlier release started the operation.
     """
     stayed: frozenset[int] | None = None
-    """The guests that were on the node when it passed the last checks before leaving. None: unknown."""
+    """The guests that were on the node when it passed the last checks before leaving. None: not yet."""
+
+    @property
+    def guests_at_gate(self) -> frozenset[int] | None:
+        """The only guests that the node may have when it is erased: each is safe elsewhere, or discarded.
+
+        None: it may have any, because it has not passed the gate yet, or the operator has discarded them all.
+        """
+        return self.stayed | self.discarded if self.no_guests and self.stayed is not None else None
 
 
 @frozen(kw_only=True)

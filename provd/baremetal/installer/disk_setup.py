@@ -1,8 +1,9 @@
 """Tells the installer which disks to erase, by serial number wherever its answer file can say that.
 
-A filter has one pattern for each udev property, and selects the disks that match any of them. So each disk
-of a RAID needs another property. Source: the Proxmox installer 8.4 to 9.2, and udev's
-60-persistent-storage.rules.
+The answer file has two ways. `disk-list` has kernel names like `sda`, which can mean another disk in each
+boot. `filter` has one pattern for each udev property, and selects each disk that matches any of them. So each
+disk of a RAID needs a property of its own: `{"ID_SERIAL_SHORT": "S1", "ID_SERIAL": "*S2*"}` is a mirror.
+Source: the Proxmox installer 8.4 to 9.2, and udev's 60-persistent-storage.rules.
 """
 
 import re
@@ -46,7 +47,7 @@ def disk_selector(selection: DiskSelection) -> dict[str, object]:
     """
     if selection.question:
         raise UnclearDisk(selection.question)
-    if selection.seen is None:
+    if selection.seen is None:  # Otherwise the machine's report has been checked for data.
         selection.check_data(selection.chosen)
     if pending := selection.pending:
         raise UnclearDisk(f"the live system has not erased {pending[0].described} yet. Reboot the machine")
@@ -54,17 +55,23 @@ def disk_selector(selection: DiskSelection) -> dict[str, object]:
         return {"filter": _original_filter(selection)}
     if patterns := serial_filter(selection):
         return {"filter": patterns}
-    if selection.current:
-        return {"disk-list": [disk.device for disk in selection.erased]}
+    return {"disk-list": _kernel_names(selection)}
+
+
+def _kernel_names(selection: DiskSelection) -> list[str]:
+    """Return the kernel names of the selected disks. Raises `UnclearDisk` if they could mean other disks."""
+    devices = [disk.device for disk in selection.erased]
+    if selection.current:  # The machine has reported them in this boot.
+        return devices
     if selection.expects_list:
         raise UnclearDisk(
             "the machine did not report its disks in this boot. Reboot it, or name the disk by its serial "
             "number and rebuild the host"
         )
-    if selection.chosen and len(selection.chosen) == len(selection.latest.disks):
-        return {"disk-list": [disk.device for disk in selection.erased]}
+    if selection.chosen and len(selection.chosen) == len(selection.latest.disks):  # It has no others.
+        return devices
     if not selection.chosen and all(form_of(name) is NameForm.KERNEL for name in selection.names):
-        return {"disk-list": list(selection.names)}
+        return list(selection.names)  # The owner has named them like that, and the checks have warned.
     names = ", ".join([disk.described for disk in selection.chosen] or selection.names)
     raise UnclearDisk(f"without the live system, the answer file cannot select exactly {names}")
 
@@ -72,8 +79,7 @@ def disk_selector(selection: DiskSelection) -> dict[str, object]:
 def serial_filter(selection: DiskSelection) -> Patterns:
     """Return a udev filter that matches exactly the selected disks. Empty if there is no such filter."""
     if selection.chosen:
-        known = [_patterns_of_disk(disk, selection.latest.disks) for disk in selection.erased]
-        return _combined([_single_filters(patterns) for patterns in known])
+        return _combined([_filters_of_seen_disk(disk, selection.latest.disks) for disk in selection.erased])
     return _combined([_filters_of_name(name) for name in selection.names])
 
 
@@ -96,24 +102,22 @@ def _original_filter(selection: DiskSelection) -> Patterns:
 
 
 def _only_serial(selection: DiskSelection) -> str:
-    """Return the serial number of a single disk whose udev properties provd does not know, else nothing.
+    """Return the serial number of the only selected disk, if provd may guess that udev has the same one.
 
-    If udev has another one, the installer finds no disk. That is too costly for a node, which leaves its
-    cluster with the answer file.
+    A wrong guess erases nothing, but the installer finds no disk. A running node has left its cluster by
+    then, so provd does not guess for its system disk. Nor does it if it knows the udev properties.
     """
     if len(selection.names) != 1:
         return ""
     if not selection.chosen:
         return selection.names[0]
     disk = selection.chosen[0]
-    serial = disk.serial_number
-    is_usable = _UNCHANGED.fullmatch(serial) and is_unique(serial, disk, selection.latest.disks)
-    return serial if is_usable and not disk.as_in_udev and not disk.system else ""
-
-
-def _single_filters(patterns: Patterns) -> list[Patterns]:
-    """Split the patterns of a disk into filters of one udev property each, the preferred one first."""
-    return [{key: patterns[key]} for key in PROPERTIES if key in patterns]
+    may_guess = not disk.as_in_udev and not disk.system
+    return (
+        disk.serial_number
+        if may_guess and _is_usable(disk.serial_number, disk, selection.latest.disks)
+        else ""
+    )
 
 
 def _combined(options: Sequence[Sequence[Patterns]]) -> Patterns:
@@ -130,34 +134,38 @@ def _combined(options: Sequence[Sequence[Patterns]]) -> Patterns:
     return {}
 
 
-def _patterns_of_disk(disk: Disk, among: Sequence[Disk]) -> Patterns:
-    """Return a pattern for each udev property that matches `disk` and no other disk of `among`."""
+def _filters_of_seen_disk(disk: Disk, among: Sequence[Disk]) -> list[Patterns]:
+    """Return the alternative filters that match `disk` and no other disk of `among`, the best one first."""
     if not disk.as_in_udev:
-        return {}
-    others = [other for other in among if other != disk]
-    patterns = {}
-    if _UNCHANGED.fullmatch(serial := disk.serial_number) and is_unique(serial, disk, among):
-        if disk.serial:
-            patterns["ID_SERIAL_SHORT"] = serial
-        texts = (
-            " ".join((other.model, other.serial, other.serial_id, other.wwn, *other.links))
-            for other in others
-        )
-        if len(serial) >= 6 and not any(serial in text for text in texts):
-            patterns |= dict.fromkeys(("ID_SERIAL", "DEVLINKS"), f"*{serial}*")
-        # For NVMe drives, only newer releases of udev append the number of the namespace.
-        if _UNCHANGED.fullmatch(disk.serial_id) and (
-            family(disk.device) != "nvme" or "ID_SERIAL" not in patterns
-        ):
-            patterns["ID_SERIAL"] = disk.serial_id
+        return []
+    patterns = _serial_patterns(disk, among)
     for key, wwn in (("ID_WWN", disk.wwn), ("ID_WWN_WITH_EXTENSION", disk.wwn_id)):
-        if (
-            _UNCHANGED.fullmatch(wwn)
-            and is_unique(wwn, disk, among)
-            and all(wwn != other.wwn for other in others)
-        ):
+        if _is_usable(wwn, disk, among) and all(wwn != other.wwn for other in among if other != disk):
             patterns[key] = wwn
+    return [{key: patterns[key]} for key in PROPERTIES if key in patterns]
+
+
+def _serial_patterns(disk: Disk, among: Sequence[Disk]) -> dict[str, str]:
+    """Return a pattern for each udev property that contains the disk's serial number, and matches only it."""
+    if not _is_usable(serial := disk.serial_number, disk, among):
+        return {}
+    patterns = {"ID_SERIAL_SHORT": serial} if disk.serial else {}
+    is_part_of_another = any(
+        serial in " ".join((other.model, other.serial, other.serial_id, other.wwn, *other.links))
+        for other in among
+        if other != disk
+    )
+    if allows_wildcards := len(serial) >= 6 and not is_part_of_another:
+        patterns |= dict.fromkeys(("ID_SERIAL", "DEVLINKS"), f"*{serial}*")
+    # The exact value is better, except for NVMe: only newer releases of udev append its namespace.
+    if _UNCHANGED.fullmatch(disk.serial_id) and not (allows_wildcards and family(disk.device) == "nvme"):
+        patterns["ID_SERIAL"] = disk.serial_id
     return patterns
+
+
+def _is_usable(value: str, disk: Disk, among: Sequence[Disk]) -> bool:
+    """Whether a serial number or WWN can stand in a pattern as it is, and only this disk has it."""
+    return _UNCHANGED.fullmatch(value) is not None and is_unique(value, disk, among)
 
 
 def _filters_of_name(name: str) -> list[Patterns]:

@@ -20,10 +20,9 @@ async def require_no_new_guests(admin: ClusterAdmin, context: OperationContext) 
     Raises `ClusterFailed` if that is unknown and the node is still listed. provd does not strand one that it
     has removed: the removal has logged the guests that it found.
     """
-    wanted = context.safeguards
-    departure = context.departure
-    if departure is None or wanted.stayed is None or not wanted.no_guests:
-        return
+    expected = context.safeguards.guests_at_gate
+    if (departure := context.departure) is None or expected is None:
+        return  # The host is no node, or nothing forbids its guests yet.
     guests = None
     problem = f"no response within {ASK_SECONDS:.0f} s"
     with trio.move_on_after(ASK_SECONDS):
@@ -33,9 +32,8 @@ async def require_no_new_guests(admin: ClusterAdmin, context: OperationContext) 
             problem = str(exc)
     if guests is None and (context.must_leave or departure.keep_entry):
         raise ClusterFailed(f"provd could not check that {context.node} has no new guests: {problem}")
-    known = wanted.stayed | wanted.discarded
     here = (guest for guest in guests or () if guest.node.lower() == context.node.lower())
-    if arrived := [guest.label for guest in here if guest.vmid not in known]:
+    if arrived := [guest.label for guest in here if guest.vmid not in expected]:
         raise CannotInstall(
             f"Nothing was erased. These guests came to {context.node} after the checks: {listed(arrived)}.",
             advice=["Start its old system, and migrate them or copy their disks. Then try again."],

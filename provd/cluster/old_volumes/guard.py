@@ -192,7 +192,7 @@ class ReplicationGuard:
             return
         found = await self._undo_files.read(self.admin)
         vmids = {undo.paused.vmid for undo in found if not self._undo_files.is_known(undo)}
-        vmids.update(self._undo_files.removed_without_file(found))
+        vmids.update(self._undo_files.possibly_back(found))
         is_complete = True
         for vmid in sorted(vmids):
             if self._locks[vmid].locked():
@@ -205,7 +205,7 @@ class ReplicationGuard:
     async def _adopt_undo_files_of(self, vmid: int) -> None:
         """Add the guest's jobs that only /etc/pve knows to its record, and drop those that are back."""
         found = await self._undo_files.read(self.admin)  # Its jobs may have come back meanwhile.
-        if job_ids := self._undo_files.removed_without_file(found).get(vmid):
+        if job_ids := self._undo_files.possibly_back(found).get(vmid):
             for job in (await ClusterObservation.read(self.admin)).jobs_of(vmid):
                 if job.id in job_ids and (paused := self._paused(vmid)) and paused.is_back(job):
                     await self.app_state.change(partial(records.save, paused.without_job(job.id)))

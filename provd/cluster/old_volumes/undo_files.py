@@ -95,10 +95,11 @@ class UndoFiles:
     def leave_alone(self, undo: UndoFile) -> None:
         self._foreign.add(undo.job_id)
 
-    def removed_without_file(self, found: Iterable[UndoFile]) -> dict[int, set[str]]:
-        """Return, by guest, the jobs that the database has as removed, and that have no file.
+    def possibly_back(self, found: Iterable[UndoFile]) -> dict[int, set[str]]:
+        """Return, by guest, the IDs of the removed jobs that may have been put back since.
 
-        If such a job exists, it may have come back since the database was saved.
+        provd deletes the file of a job after it has put the job back. So if the database still has a job as
+        removed, but the file is gone, the database can be an old copy. The caller has to ask the cluster.
         """
         with_file = {undo.job_id for undo in found}.union(*self._known.values())
         return {

@@ -153,7 +153,7 @@ async def _disable(context: Context) -> bool:
         await context.app_state.change(partial(save, context, await observe(context)))
     if entry.online and _is_repeated(context):  # A failed login below leaves the host armed.
         await require_unused(context)
-    if context.safeguards.no_guests and context.safeguards.stayed is not None:
+    if context.safeguards.guests_at_gate is not None:
         await require_guests_off(context)
     elif erased_guests(context):
         await verify_final_backups(context, opens_backups=False)

@@ -1,6 +1,6 @@
 """Finds out whether another machine already has an IP address that is new to a host.
 
-The plan compares static addresses with those of nodes and registered hosts in `checks/identity.py`.
+The plan compares static addresses with those of nodes and registered hosts in `checks/joining/identity.py`.
 """
 
 from collections.abc import Callable, Collection, Iterator

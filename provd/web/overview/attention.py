@@ -7,6 +7,7 @@ from attrs import frozen
 
 from provd.domain.checks import Result
 from provd.domain.health import Contact
+from provd.domain.hosts import Host
 from provd.domain.recovery.forecast.gaps import Gap
 from provd.domain.recovery.forecast.result import Severity
 from provd.domain.text.wording import counted, listed
@@ -62,18 +63,16 @@ def attention_rows(
     They come from the alerts, the worst recovery gaps, failed guests, nodes that are not imported, and
     provd's own `faults`. `trouble` is the worst result of the last check of the cluster.
     """
-    open_gaps = (gap for gap in gaps if gap.severity is not Severity.NOTE and gap.name != "unchecked")
-    worst = list(enumerate(open_gaps))[:MOST_GAPS]
-    # Gaps can last for years. Only one comes first, so that they do not fold a new fault away.
-    first = [(place, gap) for place, gap in worst[:1] if gap.severity is Severity.LOSS]
-    rows = [_gap_row(*pair) for pair in first]
-    if trouble and not any(map(_is_about_contact, alerts)):
-        label = CHECK_CLUSTER.label
-        href = CHECK_CLUSTER.href
-        rows.append(AlertRow(name="cluster", message=trouble, label=label, href=href, is_urgent=True))
-    rows += [_alert_row(alert) for alert in alerts if alert.name not in _HAVE_CARDS]
-    rows += _online_node_rows(nodes, guests)
-    rows += [*faults, *(_gap_row(*pair) for pair in worst[len(first) :])]
+    worst_loss, other_gaps = _gap_rows(gaps)
+    rows = [
+        *worst_loss,
+        *_cluster_rows(trouble, alerts),
+        *(_alert_row(alert) for alert in alerts if alert.name not in _HAVE_CARDS),
+        *_failed_guest_rows(nodes, guests),
+        *_import_rows(nodes),
+        *faults,
+        *other_gaps,
+    ]
     return sorted(rows, key=_row_order)
 
 
@@ -82,10 +81,20 @@ def _row_order(row: AlertRow) -> tuple[bool, bool]:
     return not row.is_urgent, row.name not in ("offline", "quorum", "unknown")
 
 
-def _is_about_contact(alert: Alert) -> bool:
-    """Whether the alert is about lost quorum, or about a node that is not online."""
-    report = alert.report
-    return alert.name == "quorum" or (report is not None and report.reading.contact is not Contact.ONLINE)
+def _cluster_rows(trouble: str, alerts: Sequence[Alert]) -> Iterator[AlertRow]:
+    """Yield a row for a failed check of the cluster, unless lost quorum or a lost node explains that."""
+    is_explained = any(
+        alert.name == "quorum" or (alert.report and alert.report.reading.contact is not Contact.ONLINE)
+        for alert in alerts
+    )
+    if trouble and not is_explained:
+        yield AlertRow(
+            name="cluster",
+            message=trouble,
+            label=CHECK_CLUSTER.label,
+            href=CHECK_CLUSTER.href,
+            is_urgent=True,
+        )
 
 
 def failed_check_rows(parts: Parts) -> Iterator[AlertRow]:
@@ -138,25 +147,38 @@ def _alert_row(alert: Alert) -> AlertRow:
     )
 
 
-def _gap_row(place: int, gap: Gap) -> AlertRow:
-    """Return the attention row for a gap in the recovery forecast. `place` is its rank among the gaps."""
-    return AlertRow(
-        name="gap", subject=str(place), message=gap.message, label="See the fix", href="/recovery#gaps"
-    )
+def _gap_rows(gaps: Sequence[Gap]) -> tuple[list[AlertRow], list[AlertRow]]:
+    """Return the rows of the worst gaps in the recovery forecast: for the top of the list, and for its end.
+
+    Gaps can last for years, and must not push a new fault out of sight. So only the worst one goes to the
+    top, and only if it would lose data.
+    """
+    worst = [gap for gap in gaps if gap.severity is not Severity.NOTE and gap.name != "unchecked"][:MOST_GAPS]
+    rows = [
+        AlertRow(
+            name="gap", subject=str(rank), message=gap.message, label="See the fix", href="/recovery#gaps"
+        )
+        for rank, gap in enumerate(worst)
+    ]
+    at_top = 1 if worst and worst[0].severity is Severity.LOSS else 0
+    return rows[:at_top], rows[at_top:]
 
 
-def _online_node_rows(
+def _online_hosts(nodes: Mapping[str, NodeReport]) -> dict[str, Host | None]:
+    """Return the host of each online node by the node's name, or None if provd has not imported it."""
+    return {name: report.host for name, report in nodes.items() if report.reading.contact is Contact.ONLINE}
+
+
+def _failed_guest_rows(
     nodes: Mapping[str, NodeReport], guests: Mapping[str, NodeGuests]
 ) -> Iterator[AlertRow]:
-    """Yield an attention row for each online node with failed guests, and one for nodes not yet imported."""
-    online = {name: report.host for name, report in nodes.items() if report.reading.contact is Contact.ONLINE}
-    # The alert of a dead node names the guests that have left it.
-    named = {chip.vmid for node in guests.values() for chip in node.chips if chip.moved_to}
-    for name, host in online.items():
+    """Yield a row for each online node with failed guests. The alert of a dead node names its own."""
+    from_dead_nodes = {chip.vmid for node in guests.values() for chip in node.chips if chip.moved_to}
+    for name, host in _online_hosts(nodes).items():
         if down := [
             chip.name
             for chip in guests[name].chips
-            if chip.state is GuestState.DOWN and chip.vmid not in named
+            if chip.state is GuestState.DOWN and chip.vmid not in from_dead_nodes
         ]:
             yield AlertRow(
                 name="down",
@@ -166,7 +188,11 @@ def _online_node_rows(
                 href=f"/hosts/{host.id}" if host is not None else "/cluster",
                 is_urgent=True,
             )
-    if foreign := [name for name, host in online.items() if host is None]:
+
+
+def _import_rows(nodes: Mapping[str, NodeReport]) -> Iterator[AlertRow]:
+    """Yield one row for all online nodes that are no hosts."""
+    if foreign := [name for name, host in _online_hosts(nodes).items() if host is None]:
         yield AlertRow(
             name="import",
             message=f"provd has not imported {listed(foreign)}.",

@@ -197,10 +197,12 @@ def cannot_be_added_again(db: Db, host_id: HostId) -> bool:
     return operations.last_kind(db, host_id) is Kind.ADD and has_joined(db, host_id)
 
 
-def _has_begun(context: Context) -> bool:
-    """Whether the join has begun according to the log, or the host is the first node of its cluster.
+def _is_start_recorded(context: Context) -> bool:
+    """Whether provd knows that it has begun to change the host for its join, so that it may undo that.
 
-    The backup of provd that precedes the join lacks that record, also after the join has succeeded.
+    False does not mean that nothing happened: provd backs itself up right before a join, and may have been
+    restored from that backup. The host can be a working node by then, which an undo would take out of its
+    cluster. The first node of a cluster has no such record.
     """
     return is_first_node(context) or was_added(context)
 
@@ -214,7 +216,7 @@ async def _undo(context: Context) -> str:
     remains = []
     if context.has_done(JOIN.name):
         return f"{hostname} has joined, and stays in the cluster"
-    if _has_begun(context) and (problem := await run_once(context, join.undo_command())):
+    if _is_start_recorded(context) and (problem := await run_once(context, join.undo_command())):
         remains.append(
             f"the join could not be undone on {hostname}, which may still have the cluster's key in "
             f"/etc/corosync/authkey: {problem}"
@@ -260,7 +262,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
         yield f"{host} stays in the cluster."
     elif revival_of(context) is not None:
         yield f"{_MAY_HAVE_CLUSTER.format(host=host)}."
-    elif context.operation.paused and not _has_begun(context):
+    elif context.operation.paused and not _is_start_recorded(context):
         yield f"If {host} has joined meanwhile, it stays in the cluster."
     elif context.membership.keep_entry:
         yield f"The cluster keeps the entry of {context.node} as an offline node."
