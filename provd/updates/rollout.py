@@ -19,7 +19,7 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.untested import Untested
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, NotFound, ProvdError, StoreUnavailable
 from provd.domain.hosts import Host, HostId
-from provd.domain.operations import BY_PROVD, Kind, Operation, kind_words
+from provd.domain.operations import Kind, Operation, kind_words
 from provd.domain.provisioning.restore import Restore
 from provd.domain.updates.packages import Updates
 from provd.domain.updates.rollout import (
@@ -42,8 +42,7 @@ from provd.provisioning.preflight.run import BlockedByChecks, PreflightReport
 from provd.provisioning.rebuild.start import check_selection
 from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.proxmox.read.cache import one_dry_run
-from provd.store import hosts, operations, unfinished_steps
-from provd.store.cluster import way_back
+from provd.store import hosts, unfinished_steps
 from provd.store.database import Db, now
 from provd.store.host_changes import AppState, Change
 from provd.store.updates import pending, rollouts, schedule
@@ -374,17 +373,17 @@ class Rollouts:
             unfinished = self.app_state.store.read(lambda db: unfinished_steps.steps(db, node.host_id))
             if worse := rollout_checks.new_troubles(survey, rollout.accepted_troubles, node, unfinished):
                 return worse
-            if away := self.app_state.store.read(lambda db: rollout_checks.old_system_troubles(db, node)):
-                return away
-            before = self.app_state.store.read(partial(_return_so_far, node.host_id))
+            own_work = partial(rollout_checks.own_work, node=node, since=now())
+            if waiting := self.app_state.store.read(own_work):
+                return waiting
             try:
                 await self._start_node(node, rollout)
                 return []
             except StoreUnavailable:
                 raise
             except ProvdError as exc:
-                if self.app_state.store.read(partial(_return_so_far, node.host_id)) != before:
-                    return []  # provd has begun a repair during the checks.
+                if waiting := self.app_state.store.read(own_work):  # It has begun during the checks.
+                    return waiting
                 advice = [check.advice for check in exc.checks] if isinstance(exc, BlockedByChecks) else []
                 problem = " ".join(filter(None, [str(exc), *advice]))
         await self.pause(problem)
@@ -454,12 +453,6 @@ class Rollouts:
     def _carries_provd(self, host: Host) -> bool:
         """Whether provd runs on this host, directly or in one of its guests."""
         return runs_provd(host) or bool(self.protection.own_guest_reason(host))
-
-
-def _return_so_far(host_id: HostId, db: Db) -> object:
-    """Return all that changes when provd begins to bring the host's old system back."""
-    latest = operations.latest(db, 1, host_id=host_id)
-    return way_back.of(db, host_id), [repair.id for repair in latest if repair.started_by == BY_PROVD]
 
 
 def _pause_for(troubles: Sequence[rollout_checks.Trouble], *, can_resume: bool) -> Pause:

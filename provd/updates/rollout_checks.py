@@ -4,10 +4,12 @@ A new problem may come from the rollout itself, which would bring it to the next
 """
 
 from collections.abc import Collection, Iterator
+from datetime import datetime
 
 from attrs import frozen
 
 from provd.domain.cluster.cluster import Survey
+from provd.domain.operations import BY_PROVD
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.updates.rollout import RolloutNode
 from provd.store import operations, unfinished_steps
@@ -75,14 +77,13 @@ def new_troubles(
     ]
 
 
-def old_system_troubles(db: Db, node: RolloutNode) -> list[Trouble]:
-    """Return a problem while provd brings back the node's old system, which the next attempt must check."""
-    record = way_back.of(db, node.host_id)
-    if (
-        record is None
-        or record.obstacle
-        or (record.is_back and operations.active_on(db, node.host_id) is None)
-    ):
-        return []
+def own_work(db: Db, node: RolloutNode, since: datetime) -> list[Trouble]:
+    """Return a problem to wait for while provd works on the node by itself, or has done so after `since`."""
     name = node.hostname
+    for last in operations.latest(db, 1, host_id=node.host_id):
+        if last.started_by == BY_PROVD and (last.finished_at or since) >= since:
+            return [Trouble("", f"{last.noun} {last.id} of {name} runs", f"Run `provd host show {name}`")]
+    record = way_back.of(db, node.host_id)
+    if record is None or record.obstacle or record.is_back:
+        return []
     return [Trouble("", f"{name} is not back from its last rebuild", f"Run `provd host unfinished {name}`")]

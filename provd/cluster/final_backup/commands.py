@@ -137,7 +137,7 @@ async def require_complete(run: Run, guest: StoredGuest, keys: Collection[str], 
 
     It works on any node that has the storage, and opens the backup as a restore does.
     """
-    listed = await backups.read_backups(run, volume.partition(":")[0], [guest.vmid])
+    listed = await backups.list_backups(run, volume.partition(":")[0], [guest.vmid])
     if (found := next((backup for backup in listed if backup.volume == volume), None)) is None:
         raise ClusterFailed(f"its storage does not list {volume}")
     if not (problem := found.defect):

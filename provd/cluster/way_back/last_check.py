@@ -94,6 +94,6 @@ async def _require_backups(admin: ClusterAdmin, context: OperationContext) -> No
     wanted = {guests[vmid].backup for vmid in vmids}
     run = partial(admin.ask, plan.reader, seconds=SECONDS)
     for storage in {volume.partition(":")[0] for volume in wanted}:
-        wanted -= {backup.volume for backup in await backups.read_backups(run, storage, vmids)}
+        wanted -= {backup.volume for backup in await backups.list_backups(run, storage, vmids)}
     if wanted:
         raise CannotInstall(f"These final backups are gone: {listed(sorted(wanted))}.")

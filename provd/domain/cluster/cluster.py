@@ -371,6 +371,11 @@ class Survey:
     infrastructure_guests: InfrastructureGuests = field(factory=InfrastructureGuests, eq=False)
     """provd's own record of the infrastructure guests at that moment."""
 
+    @property
+    def online(self) -> list[str]:
+        """The names of the online nodes."""
+        return [node.name for node in self.cluster.nodes if node.online] if self.cluster is not None else []
+
     def runs_ceph(self, node: Node) -> bool:
         return node.name.lower() in {name.lower() for name in self.ceph_nodes or ()}
 

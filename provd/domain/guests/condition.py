@@ -214,6 +214,11 @@ class GuestCondition:
         return self.ha_state not in ("", *HA_HAS_GIVEN_UP)
 
     @property
+    def ha_target(self) -> str:
+        """The node on which HA starts the guest's complete replica without asking, or an empty text."""
+        return self.replica.node if self.replica and self.is_managed_by_ha and not self.replica_lacks else ""
+
+    @property
     def is_whole(self) -> bool:
         """Whether all its volumes were found, and no restore is unfinished."""
         return not self.is_unfinished and all(volume.is_found for volume in self.volumes)

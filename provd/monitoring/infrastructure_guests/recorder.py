@@ -28,7 +28,7 @@ from provd.proxmox.read import backups
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.node import services
-from provd.proxmox.read.probe import ClusterObservation, Probe, each, run_on
+from provd.proxmox.read.probe import Probe, each, run_on
 from provd.store import operations
 from provd.store.background_jobs.deferrals import cluster_deferral, node_deferral
 from provd.store.background_jobs.registry import ScheduledJob
@@ -127,7 +127,7 @@ class InfrastructureRecorder:
         """
         if survey.cluster is None or survey.guests is None or survey.storages is None:
             raise ClusterFailed("the cluster does not list its guests and storages")
-        online = ClusterObservation.of(survey).online
+        online = survey.online
         probe = Probe(partial(run_on, self.admin))
         stored = await probe.ask(
             online, guest_reader.read_guests, "", tuple(guest.vmid for guest in survey.guests)
@@ -275,7 +275,7 @@ async def _with_backups(
     ]
     vmids = tuple(sorted({vmid for storage in storages for vmid in record.needed_for(storage.id)}))
     homes = {guest.vmid: guest.node for guest in survey.guests or ()}
-    online = ClusterObservation.of(survey).online
+    online = survey.online
     running = {
         guest.vmid for guest in survey.guests or () if guest.status == "running" and guest.node in online
     }
@@ -288,7 +288,7 @@ async def _with_backups(
         nodes = [node for node in online if not storage.nodes or node in storage.nodes]
         nodes = [node for node in nodes if storage.shared or node == homes.get(guest.vmid)]
         if record.needed_for(storage.id) <= running:
-            found = await probe.ask(nodes, backups.read_backups, storage.id, vmids)
+            found = await probe.ask(nodes, backups.list_backups, storage.id, vmids)
             if not isinstance(found, NoAnswer):
                 return any(backup.vmid == guest.vmid and not backup.defect for backup in found)
             if nodes and not guest.backups_on and guest.vmid in record.needed_for(storage.id):

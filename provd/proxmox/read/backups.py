@@ -97,7 +97,7 @@ async def read_backups(
     `zone` is the time zone of the guests' node, if that is known.
     """
     deadline = trio.current_time() + LISTING_SECONDS
-    listed = _listed(await output_of(run, shell(_LIST, storage, *map(str, vmids))))
+    listed = await list_backups(run, storage, vmids)
     times = await read_file_times(run, _files_to_date(listed), deadline - trio.current_time())
     now = clock.now()
 
@@ -110,8 +110,12 @@ async def read_backups(
     return list(map(dated, listed))
 
 
-def _listed(output: str) -> list[ListedBackup]:
-    """Parse the output of `backups.sh`. A file's time is the one in its name, in the reader's time zone."""
+async def list_backups(run: Run, storage: str, vmids: Collection[int]) -> list[ListedBackup]:
+    """List the backups of these guests on a storage, and open none. Raises `ClusterFailed`.
+
+    A file's time is the one in its name, which can be wrong by hours: see `read_backups`.
+    """
+    output = await output_of(run, shell(_LIST, storage, *map(str, vmids)))
     return [
         ListedBackup(
             volume=volume,

@@ -55,7 +55,7 @@ class ClusterObservation:
     future_dates: FutureDates = Factory(FutureDates)
 
     @classmethod
-    def of(cls, survey: Survey) -> Self:
+    def of(cls, survey: Survey, future_dates: FutureDates) -> Self:
         """Build the view from a survey. Guests and HA services that it could not read count as none."""
         return cls(
             at=survey.at,
@@ -64,6 +64,7 @@ class ClusterObservation:
             services=survey.ha_services or (),
             jobs=survey.replication,
             infrastructure_guests=survey.infrastructure_guests,
+            future_dates=future_dates,
         )
 
     @classmethod

@@ -20,7 +20,6 @@ from provd.domain.recovery.forecast.result import Failure, GuestForecast, Origin
 from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest, read_replicas
-from provd.proxmox.read.probe import ClusterObservation
 from provd.recovery.forecast.assume_dead import AssumedDeath, AssumedOutage
 from provd.recovery.forecast.devices import volumes_at
 
@@ -65,7 +64,7 @@ class SimulatedRecoveryReader(RecoveryReader):
         Guests that have not come back count as down. In a manual recovery none does, because the owner can
         also reach the data of a server that does not come back.
         """
-        view = evolve(ClusterObservation.of(death.afterwards), future_dates=death.today.view.future_dates)
+        view = death.view
         back = {vmid for vmid, guest in known.items() if guest.way not in (Way.NONE, Way.BY_HAND)}
         assumed = evolve(
             death.today,
@@ -257,6 +256,6 @@ class SimulatedRecoveryReader(RecoveryReader):
             return is_file and await self.is_remote([self.node], path)
         if not storage.is_shared or not storage.needs_shared_flag or storage.base:
             return storage.is_shared
-        survivors = evolve(self, view=ClusterObservation.of(self.death.afterwards))
+        survivors = evolve(self, view=self.death.view)
         found, _ = await survivors._find_on_shared(storage, Volume("", place, 0, shared=True))
         return found is Place.SHARED

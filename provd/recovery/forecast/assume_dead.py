@@ -111,7 +111,12 @@ class AssumedDeath:
     @cached_property
     def survivors(self) -> list[str]:
         """Return the names of the nodes that would still be online."""
-        return ClusterObservation.of(self.afterwards).online
+        return self.afterwards.online
+
+    @property
+    def view(self) -> ClusterObservation:
+        """The cluster as a rescue would see it after the death."""
+        return ClusterObservation.of(self.afterwards, self.today.view.future_dates)
 
     @cached_property
     def takes_qdevice(self) -> bool:

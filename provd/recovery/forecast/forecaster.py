@@ -91,7 +91,7 @@ class Forecaster:
             raise ClusterFailed("the cluster does not list its guests and HA services")
         run = StorageTimeouts(partial(run_on, old_system.admin)).run
         vmids = [guest.vmid for guest in survey.guests]
-        view = evolve(ClusterObservation.of(survey), future_dates=old_system.admin.future_dates)
+        view = ClusterObservation.of(survey, old_system.admin.future_dates)
         with one_dry_run():
             guests, reader = await RecoveryReader.open(run, view, "", vmids)
             self._prune_cache(reader.storages, guests)

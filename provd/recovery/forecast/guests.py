@@ -207,8 +207,8 @@ def after_ha(row: PlannedGuest, guest: GuestCondition) -> PlannedGuest:
 
     HA starts a complete replica before anybody can restore a newer backup.
     """
-    if row.target and guest.is_managed_by_ha and guest.replica and not guest.replica_lacks:
-        return evolve(row, source=Source.REPLICA, target=guest.replica.node, storages={})
+    if row.target and guest.ha_target:
+        return evolve(row, source=Source.REPLICA, target=guest.ha_target, storages={})
     return row
 
 

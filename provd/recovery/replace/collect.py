@@ -89,9 +89,10 @@ class ReplacementReader:
             return facts
         former = facts.config_backup.facts.guests if facts.config_backup is not None else ()
         run = partial(run_on, self.old_system.admin)
-        view = ClusterObservation.of(facts.survey)
         admin = self.old_system.admin
-        view = evolve(view, paused=admin.paused_replication, future_dates=admin.future_dates)
+        view = evolve(
+            ClusterObservation.of(facts.survey, admin.future_dates), paused=admin.paused_replication
+        )
         try:
             recoveries = await read_recoveries(
                 run, view, facts.node, former, dead=_old_node(facts), backed_up_guests=facts.backed_up_guests

@@ -225,9 +225,7 @@ def _settled(facts: RescueFacts, request: RescueRequest) -> dict[int, PlannedGue
 
 def _undecided(facts: RescueFacts, affected: AffectedGuest, choice: GuestChoice) -> PlannedGuest | None:
     """Return the row for a guest whose source only the owner can choose, or None if provd can."""
-    guest = affected.guest
-    goes_to_replica = guest.is_managed_by_ha and guest.replica is not None and not guest.replica_lacks
-    if choice.backup or choice.from_replica or goes_to_replica:  # HA does not ask.
+    if choice.backup or choice.from_replica or affected.guest.ha_target:
         return None
     everyone = [guest.vmid for guest in facts.guests]
     sources = reachable_sources(facts, affected, everyone, everyone, without=choice.without)

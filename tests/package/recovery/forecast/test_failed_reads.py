@@ -11,6 +11,7 @@ from provd.cluster.dead_node.guests import read_recoveries
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.infrastructure_guests import InfrastructureRole, Service
 from provd.proxmox.read.probe import ClusterObservation
+from provd.store.guests.future_dates import FutureDates
 
 
 @pytest.mark.parametrize("where", ["pve2", "other nodes"])
@@ -82,7 +83,9 @@ async def test_a_real_plan_does_not_trust_a_mount_from_the_dead_node(lab):
     lab.guest(100, "mp0: /srv,mp=/srv,shared=1", on="nas")
     lab.nodes["pve1"].program("findmnt", "echo nfs4")
     await lab.observe()
-    view = ClusterObservation.of(evolve(lab.survey, cluster=lab.survey.cluster.with_off(["pve3"])))
+    view = ClusterObservation.of(
+        evolve(lab.survey, cluster=lab.survey.cluster.with_off(["pve3"])), FutureDates()
+    )
     dead = DeadNode(lab.settings, None, frozenset({"10.0.0.3"}))
     [recovery_option] = await read_recoveries(
         lambda node, command: lab.nodes[node].run(command), view, "pve3", dead=dead
