@@ -136,6 +136,7 @@ def loops(parts: Parts) -> Mapping[str, Mapping[str, Loop]]:
         },
         IMAGES: {
             "the activity log": app_state.serve,
+            "the conversion of old data": parts.admin.conversions.serve,
             "the boot progress": baremetal.boot_tracker.serve,
             "the reset of hanging machines": baremetal.network_start.watch,
             "the log of late boots": partial(log_late_boots, parts),

@@ -16,7 +16,6 @@ from provd.provisioning.rebuild.steps.temporary_key import can_retry
 from provd.provisioning.remove import operation as removal
 from provd.provisioning.resume.catch_up import record_departure, record_moved_guests
 from provd.provisioning.resume.comparison import require_current
-from provd.provisioning.resume.unrecorded import derive_rows
 from provd.provisioning.selftest import operation as selftest
 from provd.provisioning.wipe import operation as wipe
 from provd.recovery.failback import operation as failback
@@ -70,5 +69,4 @@ REGISTRY = Registry(
     retry_advice=lambda context: [RETRY] if can_retry(context) else [],
     before_resume=_before_resume,
     before_cancel=_before_cancel,
-    derive_rows=derive_rows,
 )

@@ -9,6 +9,7 @@ from contextlib import asynccontextmanager
 import trio
 from attrs import asdict
 
+from provd.admin import upgrade
 from provd.admin.parts import AdminParts, open_settings
 from provd.admin.settings.layers import open_server_types
 from provd.baremetal.images.jobs import open_image_jobs
@@ -74,7 +75,10 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 core, proxmox, engine, baremetal, host_os, cluster, settings
             )
             monitoring = MonitoringParts.build(core, proxmox, notifier, provisioning.node_importer.follow)
-            admin = AdminParts.build(core, proxmox, baremetal, cluster, monitoring, settings)
+            backup_files = host_os.system_reader.backup_files
+            admin = AdminParts.build(core, proxmox, baremetal, cluster, monitoring, settings, backup_files)
+            with trio.move_on_after(upgrade.START_SECONDS):
+                await admin.conversions.convert_backups()
             updates = UpdateParts.build(core, proxmox, engine, baremetal, provisioning)
             parts = Parts(
                 **asdict(core, recurse=False),

@@ -12,10 +12,12 @@ from provd.admin.self_backup.authority import CheckedAuthority
 from provd.admin.self_backup.contents import Contents
 from provd.admin.self_backup.parts import SelfBackup
 from provd.admin.settings.settings import Settings
+from provd.admin.upgrade import Conversions
 from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL
 from provd.baremetal.images.library import ImageLibrary
 from provd.baremetal.parts import BaremetalParts
 from provd.cluster.parts import ClusterParts
+from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.monitoring.notifications.notifier import Notifier
 from provd.monitoring.parts import MonitoringParts
 from provd.proxmox.parts import ProxmoxParts
@@ -37,6 +39,7 @@ class AdminParts:
     doctor: Doctor
     background_checks: BackgroundChecks
     sealed_values: SealedValues
+    conversions: Conversions
 
     @classmethod
     def build(
@@ -47,6 +50,7 @@ class AdminParts:
         cluster: ClusterParts,
         monitoring: MonitoringParts,
         settings: Settings,
+        backup_files: ConfigBackupFiles,
     ) -> "AdminParts":
         """Create the objects for provd's own backups and checks.
 
@@ -80,6 +84,7 @@ class AdminParts:
             ),
             background_checks=BackgroundChecks(config, proxmox.connection.clock_difference),
             sealed_values=SealedValues(core.seal),
+            conversions=Conversions(backup_files, baremetal.image_jobs.library),
         )
 
 

@@ -266,11 +266,8 @@ class Safeguards:
     """The guests that stay on the node, and need a verified backup first."""
     overridden: tuple[str, ...] = ()
     """The names of the checks that need not pass again."""
-    unread: tuple[str, ...] | None = None
-    """The overridden checks that could not read their data.
-
-    None: an earlier release started the operation.
-    """
+    unread: tuple[str, ...] = ()
+    """The overridden checks that could not read their data."""
     stayed: frozenset[int] | None = None
     """The guests that were on the node when it passed the last checks before leaving. None: not yet."""
 
@@ -392,6 +389,8 @@ class Operation:
     """What the outcome of an active operation will be, if that is decided already."""
     paused: str = ""
     """Why it waits until an operator resumes or cancels it. Empty: it does not."""
+    can_resume: bool = True
+    """False: it is from before 0.9.0, so it stays paused until an operator cancels it."""
     test_minutes: int = 0
     """The length of the memory test. 0: no hardware test."""
     is_first_installation: bool = False
@@ -408,6 +407,11 @@ class Operation:
     def active(self) -> bool:
         """Whether the operation has no outcome yet."""
         return self.outcome is None
+
+    @property
+    def after_pause(self) -> str:
+        """What an operator can do with it while it is paused, as verbs."""
+        return "resume or cancel" if self.can_resume else "cancel"
 
     @property
     def cleaning_up(self) -> Outcome | None:

@@ -4,12 +4,9 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 
 from attrs import frozen
 
-from provd.domain.operations import Kind, Operation
-from provd.domain.steps import StepRow
+from provd.domain.operations import Kind
 from provd.operations.context import Context
 from provd.operations.definition import Definition
-from provd.operations.step import SituationOf
-from provd.store.database import Db
 
 
 @frozen(kw_only=True, eq=False)
@@ -25,8 +22,6 @@ class Registry:
     """Compares a paused operation with the cluster. Raises `Conflict` if it must not go on."""
     before_cancel: Callable[[Context], Awaitable[None]]
     """Records the changes that a paused operation has made without knowing it, before it is cancelled."""
-    derive_rows: Callable[[Mapping[Kind, Definition], Db, Operation, SituationOf], list[StepRow]]
-    """Returns the steps of an operation from a release that recorded none."""
 
     @property
     def restoring_steps(self) -> frozenset[str]:

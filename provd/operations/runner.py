@@ -202,7 +202,7 @@ class Operations:
 
         Raises `Conflict` if it is not paused, or if provd or its record is outdated.
         """
-        if (paused := self._paused(operation_id)) is not None:
+        if (paused := self._paused(operation_id)) is not None and paused.can_resume:
             await self._app_state.authority.check_after_pause()
             await self._app_state.authority.require()
             await self._workflow.before_resume(paused)

@@ -52,15 +52,8 @@ class Sequencer:
         return [row for row in self.registry.kinds[kind].plan(situation) if row.planned]
 
     def rows(self, operation: Operation) -> list[StepRow]:
-        """Return the operation's planned steps with their progress.
-
-        They are derived if it has none stored.
-        """
-
-        def read(db: Db) -> list[StepRow]:
-            return steps.of(db, operation.id) or [row for row in self._derive(db, operation) if row.planned]
-
-        return self.services.store.read(read)
+        """Return the operation's planned steps with their progress."""
+        return self.services.store.read(lambda db: steps.of(db, operation.id))
 
     def will_erase(self, operation: Operation) -> bool:
         """Whether the operation still has a step to run or finish that can erase disks."""
@@ -82,7 +75,6 @@ class Sequencer:
         """
         app_state = self.services.app_state
         kind = self.registry.kinds[operation.kind]
-        await self._record(operation)
         context = self.services.context(operation)
         kind.on_run(context)
         try:
@@ -106,7 +98,6 @@ class Sequencer:
 
         Return `reason` with what is left, and with advice.
         """
-        await self._record(operation)
         context = self.services.context(operation)
         left = []
         skipped = []
@@ -242,18 +233,6 @@ class Sequencer:
             has_failed_early=way_back.has_failed_early(db, host),
             planned=frozenset(row.name for row in (steps.of(db, installation) if installation else ())),
         )
-
-    def _derive(self, db: Db, operation: Operation) -> list[StepRow]:
-        """Work out the steps of an operation from an earlier release, which stored none."""
-        stored = operations.get(db, operation.id)
-        return self.registry.derive_rows(self.registry.kinds, db, stored, partial(self._situation, db))
-
-    async def _record(self, operation: Operation) -> None:
-        """Save the steps of an operation that has none stored, because an earlier release has started it."""
-        app_state = self.services.app_state
-        if not app_state.store.read(lambda db: steps.of(db, operation.id)):
-            rows = app_state.store.read(lambda db: self._derive(db, operation))
-            await app_state.change(lambda change: steps.put(change.db, operation.id, rows))
 
 
 def _finish(

@@ -5,7 +5,6 @@ from collections.abc import Awaitable, Callable, Iterable
 from attrs import evolve, frozen
 
 from provd.domain.errors import Reason
-from provd.domain.hosts import Host
 from provd.domain.operations import OperationOptions
 from provd.operations.context import Context
 
@@ -34,9 +33,6 @@ class Situation:
     def is_node(self) -> bool:
         """Whether the host is a node of the cluster when the operation starts."""
         return self.options.cluster_node is not None
-
-
-SituationOf = Callable[[Host, OperationOptions], Situation]
 
 
 @frozen

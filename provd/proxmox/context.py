@@ -104,13 +104,8 @@ class OperationContext:
 
     @property
     def was_paused(self) -> bool:
-        """Whether the operation is or was paused, so that its record may lack what has happened since.
-
-        Before 0.7.0, a restore logged no pause.
-        """
-        events = [Event.OPERATION_PAUSED, Event.OPERATION_RESUMED]
-        is_logged = self.store.read(lambda db: activity.has_in(db, self.operation.id, events))
-        return is_logged or bool(self.operation.paused)
+        """Whether the operation is or was paused, so that its record may lack what has happened since."""
+        return self.store.read(lambda db: activity.has_in(db, self.operation.id, [Event.OPERATION_PAUSED]))
 
     @property
     def safeguards(self) -> Safeguards:

@@ -202,6 +202,7 @@ def _of_own_data(parts: Parts) -> Iterator[Finding]:
         "disk": own_checks.disk(parts),
         "database_key": own_checks.sealing_key(parts),
         "damaged_settings": own_checks.damaged_config_backups(parts),
+        "upgrade": parts.admin.conversions.check(),
     }
     if parts.monitoring.node_watch.unsaved is None:
         checks["database"] = own_checks.database(parts)

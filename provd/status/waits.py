@@ -131,11 +131,13 @@ def lacks_password(parts: Parts, host: Host, operation: Operation | None) -> boo
 
 
 def _paused(operation: Operation) -> Wait:
+    verb = "resume" if operation.can_resume else "cancel"
     return Wait(
         reason="paused",
-        message=f"It is paused: {operation.paused.rstrip('.')}. Check the host, then resume or cancel it.",
-        request=Request("POST", f"/api/operations/{operation.id}/resume"),
-        command=f"provd operation resume {operation.id}",
+        message=f"It is paused: {operation.paused.rstrip('.')}. "
+        f"Check the host, then {operation.after_pause} it.",
+        request=Request("POST", f"/api/operations/{operation.id}/{verb}"),
+        command=f"provd operation {verb} {operation.id}",
     )
 
 

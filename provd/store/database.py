@@ -14,6 +14,7 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from contextlib import closing, contextmanager, nullcontext
 from datetime import UTC, datetime
 from functools import partial
+from importlib import import_module
 from importlib.resources import files
 from pathlib import Path
 from shutil import disk_usage
@@ -32,6 +33,8 @@ from provd.system import clock
 T = TypeVar("T")
 P = ParamSpec("P")
 Db = sqlite3.Connection
+Migration = str | Callable[[Db, int], None]
+"""A script of SQL, or a function that also gets the schema with which the migration has begun."""
 
 log = logging.getLogger("provd.store")
 
@@ -347,8 +350,8 @@ def transaction(db: Db) -> Iterator[None]:
         raise
 
 
-def migrate(db: Db, steps: Sequence[str]) -> None:
-    """Migrate the schema to this version of provd, each step in its own transaction.
+def migrate(db: Db, steps: Sequence[Migration]) -> None:
+    """Migrate the schema to this version of provd in one transaction, so that it is whole after any failure.
 
     `executescript` would commit the open transaction, so the statements are executed one by one.
     """
@@ -359,11 +362,17 @@ def migrate(db: Db, steps: Sequence[str]) -> None:
             "it was written by a newer provd. Install that version, or run `provd restore` with an older "
             f"backup. The copy from before the update is provd.schema-{len(steps)}.db in the state directory"
         )
-    for number, script in enumerate(steps[version:], start=version + 1):
-        with transaction(db):
-            for statement in statements(script):
-                db.execute(statement)
-            db.execute(f"PRAGMA user_version = {number}")
+    if version == len(steps):
+        return
+    db.row_factory = sqlite3.Row
+    with transaction(db):
+        for step in steps[version:]:
+            if isinstance(step, str):
+                for statement in statements(step):
+                    db.execute(statement)
+            else:
+                step(db, version)
+        db.execute(f"PRAGMA user_version = {len(steps)}")
 
 
 def schema_version(db: Db) -> int:
@@ -371,11 +380,17 @@ def schema_version(db: Db) -> int:
     return version
 
 
-def migrations() -> list[str]:
-    """Return the text of the scripts `NNNN_name.sql`, in order. Never edit a released one."""
-    folder = files("provd.store") / "migrations"
-    scripts = sorted((f for f in folder.iterdir() if f.name.endswith(".sql")), key=lambda f: f.name)
-    return [script.read_text(encoding="utf-8") for script in scripts]
+def migrations() -> list[Migration]:
+    """Return the steps in `provd/store/migrations`, in order."""
+    package = "provd.store.migrations"
+    names = sorted(file.name for file in files(package).iterdir() if file.name[:4].isdecimal())
+    return [
+        files(package).joinpath(name).read_text(encoding="utf-8")
+        if name.endswith(".sql")
+        else import_module(f"{package}.{name.removesuffix('.py')}").migrate
+        for name in names
+        if name.endswith((".sql", ".py"))
+    ]
 
 
 def statements(script: str) -> Iterator[str]:

@@ -27,7 +27,7 @@ DURATION_BOUNDS = (60, 300, 600, 900, 1200, 1800, 2700, 3600, 7200)
 
 _COLUMNS = (
     "id, host_id, hostname, kind, started_by, started_at, paused, ending, outcome, cause, evidence, advice, "
-    "finished_at, test_minutes, is_first_installation, unfinished_steps"
+    "finished_at, test_minutes, is_first_installation, unfinished_steps, can_resume"
 )
 _OPERATION = f"SELECT {_COLUMNS} FROM operations"
 
@@ -154,10 +154,15 @@ def pause_note(operation: Operation, reason: str) -> NewActivity:
 
 
 def resume(db: Db, operation_id: OperationId) -> Operation:
-    """End the pause of an operation, and return it. Raises `Conflict` if it is not paused."""
+    """End the pause of an operation, and return it. Raises `Conflict` if it is not paused, or too old."""
     operation = get(db, operation_id)
     if not operation.active or not operation.paused:
         raise Conflict(f"operation {operation_id} is not paused")
+    if not operation.can_resume:
+        raise Conflict(
+            f"Operation {operation_id} can only be cancelled: {operation.paused}.",
+            advice=[f"Run `provd operation cancel {operation_id}`, and see what is left."],
+        )
     db.execute("UPDATE operations SET paused = '' WHERE id = ?", (operation_id,))
     return get(db, operation_id)
 

@@ -19,19 +19,12 @@ _CONVERTER.register_structure_hook(datetime, lambda text, _: parse_timestamp(tex
 _CONVERTER.register_structure_hook(Mac, lambda text, _: Mac(text))
 
 
-class UnmigratedRow(sqlite3.Row):
-    """A row of a database that may have an older schema. A field without a column gets its default."""
-
-
 def from_row(row: sqlite3.Row, kind: type[T], /, **given: object) -> T:
     """Return a `kind` with the `given` fields. Each other field is converted from the column of its name.
 
-    Other columns are ignored. Raises `IndexError` if one is missing, except in an `UnmigratedRow`.
+    Other columns are ignored. Raises `IndexError` if one is missing.
     """
-    old_columns = row.keys() if isinstance(row, UnmigratedRow) else None
     for name, column, field_type, convert in _conversions(cast("type", kind), frozenset(given)):
-        if old_columns is not None and column not in old_columns:
-            continue
         given[name] = None if (value := row[column]) is None else convert(value, field_type)
     return kind(**given)
 

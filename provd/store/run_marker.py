@@ -28,8 +28,7 @@ from provd.domain.operations import Kind
 from provd.domain.text.wording import duration
 from provd.store import activity, operations
 from provd.store.change_signal import ChangeSignal
-from provd.store.database import Store, now, timestamp
-from provd.store.deprecated.running_operations import RECENT, UPDATED, last_activity_before_update
+from provd.store.database import Store, timestamp
 from provd.system import clock
 from provd.system.clock import boot_seconds
 from provd.system.files import sync_path
@@ -94,9 +93,6 @@ class RunMarker:
         except (OSError, ValueError, LookupError, TypeError) as exc:
             if not isinstance(exc, FileNotFoundError):  # as at the first start
                 log.info("no usable record of the last run: %s", exc)
-            if (last_used := last_activity_before_update(self._store)) is not None:
-                is_recent = abs(now() - last_used) < RECENT
-                return StateDoubt(UPDATED, ALL_STATES - ANSWERED if is_recent else ALL_STATES)
             return self._doubt_after_restart()
         if absent > LONGEST_DOWNTIME:
             return StateDoubt(f"provd was not running for {duration(absent)}")

@@ -149,7 +149,6 @@ class UpdateScheduler:
 
     async def serve(self) -> None:
         """Wait for each window of the schedule and start its update, until cancelled."""
-        await self._keep_zone()
         while True:
             changed = self.app_state.change_signal.next()
             seconds = float("inf")
@@ -187,20 +186,6 @@ class UpdateScheduler:
         return bool(reports) and all(
             report and report.at >= window.opens_at and is_current(report.updates) for report in reports
         )
-
-    async def _keep_zone(self) -> None:
-        """Store this machine's time zone in a schedule that has none, as one from before 0.7.0.
-
-        So the schedule keeps the times that it has on this machine.
-        """
-        schedule = self.app_state.store.read(stored.get)
-        if schedule and schedule.timezone is None and (name := local_zone_name(self.clock())):
-
-            def write(change: Change) -> None:
-                stored.set_zone(change.db, name)
-                _note_change(change, f"the schedule of updates keeps the time zone of this machine, {name}")
-
-            await self.app_state.change(write)
 
     async def _on_window_open(self, schedule: Schedule, opening: Opening) -> None:
         """Start the update of a window that has opened, unless the clock or the time zone is in doubt.

@@ -5,7 +5,7 @@ It tells these from configuration backups that are damaged.
 
 from collections.abc import Sequence
 
-from attrs import field, frozen
+from attrs import frozen
 
 from provd.domain.checks import Check, ok, warning
 from provd.domain.cluster.config_backup import ConfigBackup
@@ -24,8 +24,6 @@ class SealedValues:
     """Checks that the encrypted values in the database can be read with the sealing key."""
 
     seal: Seal
-    _archives: dict[int, bool] = field(init=False, factory=dict)
-    """Whether each configuration backup of an earlier release opens. They are large and never change."""
 
     def check(self, db: Db) -> Check:
         """Return a warning that names the power passwords, configuration backups and settings that were
@@ -63,8 +61,6 @@ class SealedValues:
         names = []
         for host, history in config_backup.history_by_host(db).items():
             ids = [backup.id for backup in history if backup.damaged]
-            if history[0].tree is None and not self._has_other_key(db, history):
-                ids += [] if self._archive_opens(db, history[0].id) else [history[0].id]
             names += [f"{backup_id} of {host}" for backup_id in ids]
         if not names:
             return None
@@ -76,31 +72,13 @@ class SealedValues:
         )
 
     def _has_other_key(self, db: Db, history: Sequence[ConfigBackup]) -> bool:
-        """Whether the newest configuration backup in `history` was encrypted with another sealing key.
-
-        Earlier releases did not record the key. If such a backup does not open, an older one has to tell.
-        """
-        for backup in history:
-            if backup.tree is None:
-                if self._archive_opens(db, backup.id):
-                    return False
-                continue
-            try:
-                content.root(db, backup.tree, self.seal)
-            except (ContentDamaged, OtherSealingKey) as exc:
-                return isinstance(exc, OtherSealingKey)
-            return False
-        return True
-
-    def _archive_opens(self, db: Db, backup_id: int) -> bool:
-        """Whether the sealing key opens a configuration backup in the format of an earlier release.
-
-        The result is cached.
-        """
-        if backup_id not in self._archives:
-            files = config_backup.files(db, backup_id)
-            self._archives[backup_id] = isinstance(files, int) or self._opens(*files)
-        return self._archives[backup_id]
+        """Whether the newest converted backup in `history` was encrypted with another sealing key."""
+        try:
+            for tree in [backup.tree for backup in history if backup.tree is not None][:1]:
+                content.root(db, tree, self.seal)
+        except (ContentDamaged, OtherSealingKey) as exc:
+            return isinstance(exc, OtherSealingKey)
+        return False
 
     def _opens(self, sealed: bytes, context: str) -> bool:
         """Whether the sealing key decrypts the value."""

@@ -91,7 +91,7 @@ class UnpackedBackup:
                 self._adopt_settings(db, seal, manifest["settings"])
                 notes = [
                     *self.skipped,
-                    *(f"Paused {op.noun} {op.id} of {op.hostname}: resume or cancel it" for op in paused),
+                    *(f"Paused {op.noun} {op.id} of {op.hostname}: {op.after_pause} it" for op in paused),
                     *self._notes(db, manifest, has_cluster=has_cluster),
                 ]
                 self._record(db, former.seal(seal) if former.keys or former.tokens else None, notes)

@@ -25,13 +25,6 @@ log = logging.getLogger("provd.images")
 
 DRIVERS = "drivers-3.img"
 """The name of the driver archive in an image's directory."""
-PREVIOUS_DRIVERS = "drivers-2.img"
-"""An older driver archive.
-
-It lacks firmware and some dependencies, but is used until provd has replaced it.
-"""
-OLD_DRIVERS = "drivers.img"
-"""The driver archive of provd 0.3.0. It lacks modules for NVMe."""
 NO_DRIVERS = "no-drivers.txt"
 """The file in an image's directory that says why it has no driver archive."""
 
@@ -110,8 +103,8 @@ KERNEL_HEADER = 0x10300
 
 
 def find_drivers(directory: Path) -> Path | None:
-    """Return the newest usable driver archive of the image in `directory`, or None if it has none."""
-    return next(filter(Path.exists, (directory / DRIVERS, directory / PREVIOUS_DRIVERS)), None)
+    """Return the driver archive of the image in `directory`, or None if it has none."""
+    return path if (path := directory / DRIVERS).exists() else None
 
 
 def why_no_drivers(directory: Path) -> str:

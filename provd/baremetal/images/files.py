@@ -30,8 +30,6 @@ from provd.baremetal.images.disk import age, locked, open_source, require_free_s
 from provd.baremetal.images.drivers import (
     DRIVERS,
     NO_DRIVERS,
-    OLD_DRIVERS,
-    PREVIOUS_DRIVERS,
     kernel_version,
     why_no_drivers,
     write_drivers,
@@ -189,8 +187,8 @@ class ImageFiles:
                     )
                 sync(target)
             draft.rename(directory / DRIVERS)
-            for name in (PREVIOUS_DRIVERS, OLD_DRIVERS, NO_DRIVERS):
-                (directory / name).unlink(missing_ok=True)
+            for outdated in {*directory.glob("*drivers*")} - {directory / DRIVERS}:
+                outdated.unlink()
         except BadImage as exc:
             log.warning("%s has no drivers for the live system: %s", directory.name, exc)
             (directory / NO_DRIVERS).write_text(str(exc))

@@ -9,7 +9,6 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager, suppress
 from datetime import datetime, timedelta
 from enum import StrEnum
-from functools import partial
 from itertools import count
 from pathlib import Path
 
@@ -26,7 +25,7 @@ from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound, ProvdError
-from provd.operations.supervisor import keep_running, reporting_errors
+from provd.operations.supervisor import reporting_errors
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import AppState
@@ -343,23 +342,12 @@ async def open_image_jobs(config: Config, app_state: AppState) -> AsyncIterator[
     async with trio.open_nursery() as nursery:
         jobs = ImageJobs(library, uploads, nursery)
         jobs.resume(unfinished)
-        nursery.start_soon(
-            keep_running, app_state, "the search for missing drivers", partial(_add_drivers, library)
-        )
         # The start has just cleaned up, and the first import should not have to wait.
         app_state.background_jobs.add(
             ScheduledJob(CLEAN_UP, lambda _: _clean_up(library, fetcher), pause=600)
         )
         yield jobs
         nursery.cancel_scope.cancel(reason="provd stops")
-
-
-async def _add_drivers(library: ImageLibrary) -> None:
-    """Create the live system's drivers for images that lack them. A failure is only logged."""
-    try:
-        await library.add_missing_drivers()
-    except ProvdError as exc:
-        log.warning("cannot add the drivers for the live system: %s", exc)
 
 
 async def _clean_up(library: ImageLibrary, fetcher: Fetcher) -> None:

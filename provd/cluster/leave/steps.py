@@ -6,7 +6,6 @@ from functools import partial
 
 import trio
 
-from provd.baremetal.boot_steps import START_INSTALLER
 from provd.cluster.guests.restore_steps import list_discarded_guests
 from provd.cluster.leave.leave import ENABLE_SERVICES, ClusterLeave
 from provd.cluster.membership_lock import MembershipLock
@@ -79,8 +78,6 @@ async def _leave_offline(context: Context) -> None:
 
     Its old system is gone by now, so this tries again for hours if the cluster refuses.
     """
-    if context.must_leave:
-        await START_INSTALLER.do(context)  # Up to 0.8.0, a plan had this step before the answer file.
     await list_discarded_guests(context)
     last_attempt = trio.current_time() + RETRY_FOR_SECONDS
     while context.must_leave:

@@ -67,8 +67,6 @@ def is_overridden(check: Check, safeguards: Safeguards) -> bool:
     """
     if check.name not in safeguards.overridden or check.final or check.waits:
         return False
-    if safeguards.unread is None:
-        return True
     if check.result is Result.UNKNOWN:
         return check.name in safeguards.unread
     return check.name not in safeguards.unread and not check.guests

@@ -4,6 +4,7 @@ A removed job leaves no trace in the cluster. With these files, it also comes ba
 database, or starts from a replica or backup of it.
 """
 
+import json
 import logging
 import re
 from collections.abc import Awaitable, Callable, Iterable
@@ -15,17 +16,19 @@ from cattrs import BaseValidationError
 from provd.cluster.old_volumes import records
 from provd.domain.errors import ClusterFailed, Invalid
 from provd.domain.recovery.paused_replication import PausedJob, PausedReplication
+from provd.domain.text.input_parser import new_parser
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.ssh.shell import shell
 from provd.store.cluster import paused_replication
 from provd.store.database import Db, Store
-from provd.store.json_columns import from_json, to_ascii_json
+from provd.store.json_columns import to_json
 from provd.system.ssh.ssh_client import Completed
 
 log = logging.getLogger("provd.cluster")
 
 _SCRIPT = files(__package__).joinpath("undo_files.sh").read_text()
+_PARSER = new_parser(strict=False, stored=True)
 LIST_COMMAND = shell(_SCRIPT, "list")
 
 
@@ -49,7 +52,7 @@ class UndoFile:
 
 def save_command(undos: Iterable[UndoFile], removed: Iterable[str]) -> tuple[str, bytes]:
     """Return the command and its input that write these files, and remove those of the `removed` jobs."""
-    lines = "".join(f"{undo.job_id} {to_ascii_json(undo)}\n" for undo in undos)
+    lines = "".join(f"{undo.job_id} {to_json(undo)}\n" for undo in undos)
     return shell(_SCRIPT, "save", *sorted(removed)), lines.encode()
 
 
@@ -61,7 +64,7 @@ def parse_undos(output: str) -> list[UndoFile]:
 def _parse_undo(line: str) -> UndoFile | None:
     """Parse the content of a file. If provd has not written it, log that and return None."""
     try:
-        undo = from_json(line, UndoFile)
+        undo = _PARSER.structure(json.loads(line), UndoFile)
     except (ValueError, Invalid, BaseValidationError):
         undo = None
     if undo and len(undo.jobs) == 1 and re.fullmatch(rf"{undo.paused.vmid}-[0-9]+", undo.job_id):

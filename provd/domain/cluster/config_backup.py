@@ -105,7 +105,9 @@ class ConfigBackup:
     changes: tuple[str, ...] | None = None
     """What differs from the regular backup before it. None: an operation took it."""
     tree: int | None = None
-    """The ID of its files. None: it has none, or an earlier release has stored them as one tar.gz file."""
+    """The ID of its files. None: it has none, or they are not converted yet."""
+    has_old_form: bool = False
+    """Whether its files are still as an earlier release has stored them, so that nothing can read them."""
     lost: tuple[str, ...] = ()
     """The essential files of the regular backup before it that it does not have."""
     held: bool = False

@@ -159,7 +159,7 @@ class GuestRole:
     role: InfrastructureRole
     vmid: int
     kind: str = field(default="", eq=False)
-    """`qemu` or `lxc`. Records of earlier releases lack it."""
+    """`qemu` or `lxc`. Empty: it is unknown."""
     name: str = ""
     address: str = ""
     """Empty: it is unknown."""

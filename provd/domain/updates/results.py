@@ -45,7 +45,7 @@ _HAPPENED = {
 class GuestResult:
     vmid: int
     kind: str = field(default="", eq=False)
-    """`qemu` or `lxc`. Records of earlier releases lack it."""
+    """`qemu` or `lxc`. Empty: it is unknown."""
     name: str = ""
     interruption: Interruption
     off_seconds: int | None = None

@@ -1,6 +1,5 @@
 """Finds what the restore plan has promised, and the new system does not have or does not run."""
 
-import json
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 
@@ -60,12 +59,6 @@ def differences(plan: RestorePlan, new: SystemFiles) -> Differences:
         "not compared": (old.names("unread") - {"corosync"}) | new.names("unread"),
     }
     return {kind: sorted(map(one_line, names)) for kind, names in missing.items() if names}
-
-
-def from_json(text: str) -> Differences:
-    """Parse stored differences. It renames the keys of earlier releases, and drops their empty lists."""
-    titles = {"zfs_pools": "ZFS pools", "volume_groups": "volume groups"}
-    return {titles.get(kind, kind): names for kind, names in json.loads(text).items() if names}
 
 
 def _different_files(plan: RestorePlan, new: SystemFiles) -> Iterable[str]:

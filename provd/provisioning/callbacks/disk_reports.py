@@ -61,10 +61,7 @@ class DiskReports:
     """The last logged reason why the present boot of each host gets no order to erase."""
 
     def selection(self, db: Db, active: ActiveHost) -> DiskSelection:
-        """Return the operation's stored selection of disks to erase, or derive one from the install plan.
-
-        So a rebuild that an older provd has started gets the disks that its checks have shown.
-        """
+        """Return the operation's stored selection of disks to erase, or derive one from the install plan."""
         if (stored := disk_selections.find(db, active.operation.id)) is not None:
             return stored
         plan = self.plan_of(active.host)

@@ -123,7 +123,7 @@ class InstallerRequests:
         self.rehearsals = RehearsalReports(app_state, disks.plan_of)
         self._parsers = trio.CapacityLimiter(1)
         """One thread parses untrusted JSON, so that any number of large bodies cannot block the daemon."""
-        self.tokens = MachineTokens(app_state, seal)
+        self.tokens = MachineTokens(seal)
         self.reports = NewSystemReports(app_state, runner, self.tokens, disks, on_contact, self._parsers)
 
     async def answer(self, body: bytes, address: str, authorization: str | None = None) -> bytes:

@@ -118,8 +118,8 @@ REBUILD = (
         watching_old_system(boot_steps.BOOT),
     ),
     in_state(State.PXE_BOOTED, watching_old_system(boot_steps.START_INSTALLER)),
-    # The point of no return: the answer file. A stored plan of 0.8.0 has the removal before it.
-    in_state(State.INSTALLING, watching_old_system(leave.LEAVE_OFFLINE), boot_steps.INSTALL),
+    # The point of no return: the answer file.
+    in_state(State.INSTALLING, leave.LEAVE_OFFLINE, boot_steps.INSTALL),
     in_state(State.INSTALLED, boot_steps.START_SYSTEM),
     in_state(State.FIRST_BOOT, set_up.LOG_IN, join.CONFIRM, start_infrastructure.POSTPONE, *BEFORE_JOIN),
     in_state(

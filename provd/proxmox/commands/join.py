@@ -15,7 +15,6 @@ from shlex import quote
 from provd.domain.hosts import IPAddress, OperationId
 from provd.proxmox.api.client import CorosyncFiles
 from provd.proxmox.ssh.shell import shell
-from provd.store.deprecated.running_operations import PVECM_ADD_LOG
 
 # Exit statuses of `progress_command`. Any other: the join has ended.
 NOT_STARTED = 3
@@ -98,7 +97,6 @@ d="${{PROVD_ROOT:-}}/run/$1"
 [ -d "$d" ] || exit {NOT_STARTED}
 kill -0 "$(cat "$d/pid")" 2>/dev/null
 status=$?
-{PVECM_ADD_LOG}
 tail -n 1 "$d/log"
 exit "$status"
 """

@@ -15,10 +15,7 @@ def put(db: Db, operation_id: OperationId, selection: DiskSelection) -> None:
 
 
 def find(db: Db, operation_id: OperationId) -> DiskSelection | None:
-    """Return the disks that an operation may erase.
-
-    None: it installs nothing, or provd 0.4.7 or older has started it.
-    """
+    """Return the disks that an operation may erase, or None if it has recorded none."""
     row = db.execute("SELECT record FROM disk_selections WHERE operation_id = ?", (operation_id,)).fetchone()
     return from_json(row["record"], DiskSelection) if row is not None else None
 

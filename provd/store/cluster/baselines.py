@@ -6,7 +6,7 @@ from provd.store import hosts
 from provd.store.cluster import nodes
 from provd.store.database import Db
 from provd.store.guests import known_guests
-from provd.store.json_columns import from_plain_json, to_plain_json
+from provd.store.json_columns import from_json, to_json
 
 _IN_LATEST_ROLLOUT = "host_id = ? AND renewal_id = (SELECT max(id) FROM renewals)"
 
@@ -19,7 +19,7 @@ def put(db: Db, operation_id: OperationId, host: Host) -> None:
 def of(db: Db, operation_id: OperationId) -> Baseline:
     """Return what the node was when the operation began. The baseline is empty if none is stored."""
     row = db.execute("SELECT baseline FROM baselines WHERE operation_id = ?", (operation_id,)).fetchone()
-    return from_plain_json(row[0], Baseline) if row is not None else Baseline()
+    return from_json(row[0], Baseline) if row is not None else Baseline()
 
 
 def put_for_rollout(db: Db, host: Host) -> None:
@@ -42,7 +42,7 @@ def of_rollout(db: Db, host_id: HostId) -> Baseline:
                    AND steps.started_at >= (SELECT started_at FROM renewals WHERE id = turn.renewal_id))""",
         (host_id,),
     ).fetchone()
-    return from_plain_json(row[0], Baseline) if row is not None else Baseline()
+    return from_json(row[0], Baseline) if row is not None else Baseline()
 
 
 def _current_baseline_json(db: Db, host: Host) -> str:
@@ -58,4 +58,4 @@ def _current_baseline_json(db: Db, host: Host) -> str:
         host_keys=(*hosts.host_keys(db, host.id), *node.ssh_host_keys),
         guests=[guest.vmid for guest in known_guests.everyone(db) if guest.node.lower() == host.hostname],
     )
-    return to_plain_json(baseline)
+    return to_json(baseline)

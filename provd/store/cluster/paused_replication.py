@@ -2,7 +2,7 @@
 
 from provd.domain.recovery.paused_replication import PausedReplication
 from provd.store.database import Db
-from provd.store.json_columns import from_json, to_ascii_json
+from provd.store.json_columns import from_json, to_json
 
 
 def by_guest(db: Db) -> dict[int, PausedReplication]:
@@ -22,7 +22,7 @@ def replicas(db: Db) -> frozenset[tuple[str, int]]:
 
 def put(db: Db, paused: PausedReplication) -> None:
     query = "INSERT OR REPLACE INTO paused_replication VALUES (?, ?)"
-    db.execute(query, (paused.vmid, to_ascii_json(paused)))
+    db.execute(query, (paused.vmid, to_json(paused)))
 
 
 def forget(db: Db, vmid: int) -> None:

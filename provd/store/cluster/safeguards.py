@@ -13,7 +13,7 @@ from provd.store.rows import from_row
 def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:
     overridden = " ".join(wanted.overridden)
     discarded = " ".join(map(str, sorted(wanted.discarded)))
-    unread = " ".join(wanted.unread) if wanted.unread is not None else None
+    unread = " ".join(wanted.unread)
     flags = (wanted.ceph, wanted.saved_settings, wanted.no_guests)
     db.execute(
         "INSERT INTO safeguards (operation_id, ceph, saved_settings, no_guests, overridden, given_up, unread,"
@@ -51,7 +51,7 @@ def of(db: Db, operation_id: OperationId) -> Safeguards:
         overridden=tuple(row["overridden"].split()),
         discarded=frozenset(map(int, row["given_up"].split())),
         final_backup_plan=from_json(row["sit_out"], FinalBackupPlan) if row["sit_out"] else None,
-        unread=tuple(row["unread"].split()) if row["unread"] is not None else None,
+        unread=tuple((row["unread"] or "").split()),
         stayed=frozenset(map(int, row["stayed"].split())) if row["stayed"] is not None else None,
     )
 

@@ -9,7 +9,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import Fact, State
 from provd.store import unfinished_steps
 from provd.store.database import Db
-from provd.store.json_columns import from_plain_json, to_plain_json
+from provd.store.json_columns import from_json, to_json
 
 _END_THE_HOLD = (Fact.INSTALL_REPORTED, Fact.PHONED_HOME, Fact.JOIN_STARTED, Fact.COMPLETED, Fact.ERASED)
 """The facts which show that the old system is replaced or erased."""
@@ -17,12 +17,12 @@ _END_THE_HOLD = (Fact.INSTALL_REPORTED, Fact.PHONED_HOME, Fact.JOIN_STARTED, Fac
 
 def everyone(db: Db) -> dict[HostId, WayBack]:
     rows = db.execute("SELECT * FROM ways_back")
-    return {HostId(row["host_id"]): from_plain_json(row["record"], WayBack) for row in rows}
+    return {HostId(row["host_id"]): from_json(row["record"], WayBack) for row in rows}
 
 
 def of(db: Db, host_id: HostId) -> WayBack | None:
     row = db.execute("SELECT record FROM ways_back WHERE host_id = ?", (host_id,)).fetchone()
-    return from_plain_json(row["record"], WayBack) if row is not None else None
+    return from_json(row["record"], WayBack) if row is not None else None
 
 
 def is_back(db: Db, host_id: HostId) -> bool:
@@ -43,7 +43,7 @@ def has_known_system(db: Db, host: Host) -> bool:
 
 def put(db: Db, host_id: HostId, record: WayBack) -> None:
     """Store the record, and list an unfinished step unless the old system is back."""
-    db.execute("INSERT OR REPLACE INTO ways_back VALUES (?, ?)", (host_id, to_plain_json(record)))
+    db.execute("INSERT OR REPLACE INTO ways_back VALUES (?, ?)", (host_id, to_json(record)))
     if record.is_back:
         unfinished_steps.resolve(db, host_id, unfinished_steps.RETURN_OLD_SYSTEM)
     else:

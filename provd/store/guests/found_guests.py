@@ -3,11 +3,11 @@
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.provisioning.found_guests import FoundGuests
 from provd.store.database import Db
-from provd.store.json_columns import from_plain_json, to_plain_json
+from provd.store.json_columns import from_json, to_json
 
 
 def put(db: Db, operation_id: OperationId, guests: FoundGuests) -> None:
-    db.execute("INSERT INTO found_guests VALUES (?, ?)", (operation_id, to_plain_json(guests)))
+    db.execute("INSERT INTO found_guests VALUES (?, ?)", (operation_id, to_json(guests)))
 
 
 def of(db: Db, host_id: HostId) -> FoundGuests | None:
@@ -20,4 +20,4 @@ def of(db: Db, host_id: HostId) -> FoundGuests | None:
                (SELECT max(id) FROM operations WHERE host_id = ? AND kind != 'rejoin')""",
         (host_id,),
     ).fetchone()
-    return from_plain_json(row["record"], FoundGuests) if row else None
+    return from_json(row["record"], FoundGuests) if row else None

@@ -2,16 +2,16 @@
 
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.store.database import Db
-from provd.store.json_columns import from_plain_json, to_plain_json
+from provd.store.json_columns import from_json, to_json
 
 
 def get(db: Db) -> InfrastructureGuests:
     row = db.execute("SELECT record FROM servers").fetchone()
-    return from_plain_json(row["record"], InfrastructureGuests) if row is not None else InfrastructureGuests()
+    return from_json(row["record"], InfrastructureGuests) if row is not None else InfrastructureGuests()
 
 
 def put(db: Db, servers: InfrastructureGuests) -> None:
-    db.execute("INSERT OR REPLACE INTO servers VALUES (1, ?)", (to_plain_json(servers),))
+    db.execute("INSERT OR REPLACE INTO servers VALUES (1, ?)", (to_json(servers),))
 
 
 def forget(db: Db) -> None:

@@ -7,11 +7,11 @@ from datetime import datetime
 
 from provd.domain.background_jobs import Record
 from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB, ConfigBackup, NodeFacts
-from provd.domain.errors import ContentDamaged, NotFound
+from provd.domain.errors import ContentDamaged, NotFound, StoreError
 from provd.domain.hosts import HostId, OperationId
 from provd.store.background_jobs import records
 from provd.store.database import Db, timestamp
-from provd.store.json_columns import from_plain_json, to_plain_json
+from provd.store.json_columns import from_json, to_json
 from provd.store.rows import from_row
 
 KEPT = 5
@@ -33,7 +33,7 @@ def add(db: Db, host_id: HostId, operation_id: OperationId | None, facts: NodeFa
     """Store a configuration backup that has no files yet, and return its ID."""
     cursor = db.execute(
         "INSERT INTO snapshots (host_id, operation_id, taken_at, facts) VALUES (?, ?, ?, ?)",
-        (host_id, operation_id, timestamp(at), to_plain_json(facts)),
+        (host_id, operation_id, timestamp(at), to_json(facts)),
     )
     return cursor.lastrowid or 0
 
@@ -43,9 +43,9 @@ def copy(db: Db, config_backup_id: int, operation_id: OperationId) -> int:
     `NotFound`.
     """
     cursor = db.execute(
-        """INSERT INTO snapshots
-                  (host_id, operation_id, taken_at, facts, seal_context, sealed_archive, tree_id)
-           SELECT host_id, ?, taken_at, facts, seal_context, sealed_archive, tree_id
+        """INSERT INTO snapshots (host_id, operation_id, taken_at, facts, seal_context, sealed_archive,
+                                  tree_id, has_old_form)
+           SELECT host_id, ?, taken_at, facts, seal_context, sealed_archive, tree_id, has_old_form
              FROM snapshots WHERE id = ?""",
         (operation_id, config_backup_id),
     )
@@ -110,7 +110,7 @@ def remove_detached(db: Db, config_backup_id: int) -> None:
 
 
 def set_facts(db: Db, config_backup_id: int, facts: NodeFacts) -> None:
-    db.execute("UPDATE snapshots SET facts = ? WHERE id = ?", (to_plain_json(facts), config_backup_id))
+    db.execute("UPDATE snapshots SET facts = ? WHERE id = ?", (to_json(facts), config_backup_id))
 
 
 def set_missing(db: Db, config_backup_id: int, missing: str) -> None:
@@ -130,9 +130,10 @@ def set_lost(db: Db, config_backup_id: int, lost: Sequence[str], before: int) ->
 
 
 def set_tree(db: Db, config_backup_id: int, tree: int) -> None:
-    """Attach a content tree to a backup, in place of any tar.gz file of an earlier release."""
+    """Attach a content tree to a backup, in place of any older form."""
     db.execute(
-        "UPDATE snapshots SET tree_id = ?, seal_context = NULL, sealed_archive = NULL WHERE id = ?",
+        """UPDATE snapshots SET tree_id = ?, seal_context = NULL, sealed_archive = NULL, has_old_form = 0
+            WHERE id = ?""",
         (tree, config_backup_id),
     )
 
@@ -142,21 +143,27 @@ def trees(db: Db) -> set[int]:
     return {row["tree_id"] for row in db.execute("SELECT tree_id FROM snapshots WHERE tree_id IS NOT NULL")}
 
 
-def files(db: Db, config_backup_id: int) -> int | tuple[bytes, str]:
-    """Return the ID of a backup's tree, or the sealed tar.gz file of an earlier release with its context.
+def tree_of(db: Db, config_backup_id: int) -> int:
+    """Return the ID of a backup's tree. Raises `ContentDamaged`, and `StoreError` before its conversion."""
+    backup = find(db, config_backup_id)
+    if backup is not None and backup.has_old_form:
+        raise StoreError(f"configuration backup {backup.id} is not converted yet. `provd status` says why")
+    if backup is None or backup.tree is None:
+        raise ContentDamaged(f"configuration backup {config_backup_id} was deleted")
+    return backup.tree
 
-    Raises `ContentDamaged`.
-    """
-    query = f"SELECT tree_id, sealed_archive, seal_context FROM snapshots WHERE id = ? AND {_HAS_FILES}"
+
+def with_old_form(db: Db) -> list[ConfigBackup]:
+    """Return the backups that `admin/upgrade.py` has to convert, newest first."""
+    return _select(db, "has_old_form")
+
+
+def sealed_archive(db: Db, config_backup_id: int) -> tuple[bytes, str]:
+    """Return the sealed tar.gz file of such a backup, with its context. Raises `ContentDamaged`."""
+    query = "SELECT sealed_archive, seal_context FROM snapshots WHERE id = ? AND seal_context NOTNULL"
     if (row := db.execute(query, (config_backup_id,)).fetchone()) is None:
         raise ContentDamaged(f"configuration backup {config_backup_id} was deleted")
-    tree: int | None = row["tree_id"]
-    return tree if tree is not None else (row["sealed_archive"], row["seal_context"])
-
-
-def of_earlier_releases(db: Db) -> list[ConfigBackup]:
-    """Return the backups that have a tar.gz file instead of a tree."""
-    return _select(db, "seal_context IS NOT NULL")
+    return row["sealed_archive"], row["seal_context"]
 
 
 def pin(db: Db, host_id: HostId, config_backup_id: int) -> None:
@@ -250,7 +257,7 @@ def _select(db: Db, condition: str, *values: int) -> list[ConfigBackup]:
     """Return the backups that meet the SQL condition, newest first."""
     rows = db.execute(
         f"""SELECT snapshots.id, operation_id, taken_at, facts, {_HAS_FILES} AS has_files, pinned, missing,
-                   changes, tree_id, lost, held, damaged
+                   changes, tree_id, lost, held, damaged, has_old_form
               FROM snapshots LEFT JOIN trees ON trees.id = tree_id
              WHERE {condition} ORDER BY snapshots.id DESC""",
         values,
@@ -262,7 +269,7 @@ def _backup_from_row(row: sqlite3.Row) -> ConfigBackup:
     return from_row(
         row,
         ConfigBackup,
-        facts=from_plain_json(row["facts"], NodeFacts),
+        facts=from_json(row["facts"], NodeFacts),
         has_archive=bool(row["has_files"]),
         changes=tuple(json.loads(row["changes"])) if row["changes"] is not None else None,
         tree=row["tree_id"],

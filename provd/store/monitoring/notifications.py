@@ -7,7 +7,7 @@ from attrs import frozen
 
 from provd.domain.alarms import Alarm
 from provd.store.database import Db, parse_timestamp, timestamp
-from provd.store.json_columns import from_plain_json, to_plain_json
+from provd.store.json_columns import from_json, to_json
 from provd.store.rows import from_row
 
 
@@ -55,13 +55,13 @@ def replace_progress(db: Db, targets: Collection[DeliveryProgress]) -> None:
 
 def alarms(db: Db) -> Mapping[str, Alarm]:
     """Return the standing alarms, by the ID of their alert."""
-    return {row["id"]: from_plain_json(row["alarm"], Alarm) for row in db.execute("SELECT * FROM alarms")}
+    return {row["id"]: from_json(row["alarm"], Alarm) for row in db.execute("SELECT * FROM alarms")}
 
 
 def replace_alarms(db: Db, standing: Mapping[str, Alarm]) -> None:
     db.execute("DELETE FROM alarms")
     db.executemany(
-        "INSERT INTO alarms VALUES (?, ?)", [(key, to_plain_json(alarm)) for key, alarm in standing.items()]
+        "INSERT INTO alarms VALUES (?, ?)", [(key, to_json(alarm)) for key, alarm in standing.items()]
     )
 
 

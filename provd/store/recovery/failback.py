@@ -10,7 +10,7 @@ from attrs import evolve
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.recovery.failback import OldVolume, RescuedGuest, ReturnOrders, UnusedVolume
 from provd.store.database import Db
-from provd.store.json_columns import from_json, to_ascii_json
+from provd.store.json_columns import from_json, to_json
 
 
 def of(db: Db, host_id: HostId) -> dict[int, RescuedGuest]:
@@ -30,7 +30,7 @@ def by_host(db: Db, vmid: int) -> dict[HostId, RescuedGuest]:
 
 def put(db: Db, host_id: HostId, guest: RescuedGuest) -> None:
     query = "INSERT OR REPLACE INTO rescued_guests VALUES (?, ?, ?)"
-    db.execute(query, (host_id, guest.vmid, to_ascii_json(guest)))
+    db.execute(query, (host_id, guest.vmid, to_json(guest)))
 
 
 def forget(db: Db, host_id: HostId, vmid: int) -> None:
@@ -50,7 +50,7 @@ def unused_volumes(db: Db, host_id: HostId) -> list[UnusedVolume]:
 
 
 def put_unused_volumes(db: Db, host_id: HostId, found: Iterable[UnusedVolume]) -> None:
-    rows = [(host_id, unused.volume.name, to_ascii_json(unused)) for unused in found]
+    rows = [(host_id, unused.volume.name, to_json(unused)) for unused in found]
     db.executemany("INSERT OR REPLACE INTO spare_volumes VALUES (?, ?, ?)", rows)
 
 
@@ -98,7 +98,7 @@ def all_old_volumes(db: Db) -> frozenset[tuple[str, int, OldVolume]]:
 
 
 def put_orders(db: Db, operation_id: OperationId, orders: ReturnOrders) -> None:
-    db.execute("INSERT INTO return_orders VALUES (?, ?)", (operation_id, to_ascii_json(orders)))
+    db.execute("INSERT INTO return_orders VALUES (?, ?)", (operation_id, to_json(orders)))
 
 
 def orders(db: Db, operation_id: OperationId) -> ReturnOrders:

@@ -9,7 +9,7 @@ from provd.domain.recovery.forecast.changes import Known
 from provd.domain.recovery.forecast.expendable import Mark
 from provd.domain.recovery.forecast.result import NodeForecast
 from provd.store.database import Db
-from provd.store.json_columns import from_plain_json, to_plain_json
+from provd.store.json_columns import from_json, to_json
 
 
 @frozen(kw_only=True)
@@ -34,18 +34,18 @@ def everyone(db: Db) -> dict[str, NodeForecast]:
 def replace_all(db: Db, results: Iterable[NodeForecast]) -> None:
     """Replace all stored forecasts. A node that is no host is left out."""
     db.execute("DELETE FROM forecasts")
-    rows = [(to_plain_json(result), result.node.lower()) for result in results]
+    rows = [(to_json(result), result.node.lower()) for result in results]
     db.executemany("INSERT INTO forecasts SELECT id, ? FROM hosts WHERE hostname = ?", rows)
 
 
 def record(db: Db) -> ForecastRecord:
     """Return what was kept from the last round of forecasts, or an empty record."""
     row = db.execute("SELECT record FROM forecast_record").fetchone()
-    return from_plain_json(row["record"], ForecastRecord) if row is not None else ForecastRecord()
+    return from_json(row["record"], ForecastRecord) if row is not None else ForecastRecord()
 
 
 def put_record(db: Db, new: ForecastRecord) -> None:
-    db.execute("INSERT OR REPLACE INTO forecast_record VALUES (1, ?)", (to_plain_json(new),))
+    db.execute("INSERT OR REPLACE INTO forecast_record VALUES (1, ?)", (to_json(new),))
 
 
 def forget(db: Db) -> None:
@@ -57,4 +57,4 @@ def forget(db: Db) -> None:
 @lru_cache(maxsize=32)
 def _parse(text: str) -> NodeForecast:
     """Parse a stored forecast. It is cached, because pages read the results again after each commit."""
-    return from_plain_json(text, NodeForecast)
+    return from_json(text, NodeForecast)

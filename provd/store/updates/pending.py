@@ -9,7 +9,7 @@ from provd.domain.failures import NoAnswer
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.updates.packages import Running, UpdateReport, Updates
 from provd.store.database import Db, parse_timestamp, timestamp
-from provd.store.json_columns import PLAIN, from_plain_json, to_plain_json
+from provd.store.json_columns import CONVERTER, from_json, to_json
 from provd.store.rows import from_row
 
 INSTALL_STEP = "install_updates"
@@ -52,7 +52,7 @@ def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
         document["previous_kernel"] = row["previous_kernel"]
     return UpdateReport(
         at=parse_timestamp(row["asked_at"]),
-        updates=NoAnswer(document) if isinstance(document, str) else PLAIN.structure(document, Updates),
+        updates=NoAnswer(document) if isinstance(document, str) else CONVERTER.structure(document, Updates),
         hindered_for=timedelta(seconds=seconds) if seconds is not None else None,
     )
 
@@ -68,7 +68,9 @@ def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
     Does nothing if the host was removed meanwhile.
     """
     document = (
-        report.updates.reason if isinstance(report.updates, NoAnswer) else PLAIN.unstructure(report.updates)
+        report.updates.reason
+        if isinstance(report.updates, NoAnswer)
+        else CONVERTER.unstructure(report.updates)
     )
     hindered = report.blocked_duration_after(report_of(db, host_id))
     db.execute(
@@ -147,7 +149,7 @@ def progress(db: Db, operation_id: OperationId) -> UpdateProgress:
 
 
 def _running(text: str | None) -> Running | None:
-    return from_plain_json(text, Running) if text else None
+    return from_json(text, Running) if text else None
 
 
 def set_logged(db: Db, operation_id: OperationId, lines: int) -> None:
@@ -163,7 +165,7 @@ def set_before_restart(db: Db, operation_id: OperationId, running: Running) -> N
     """
     db.execute(
         "UPDATE updates SET before_restart = coalesce(before_restart, ?) WHERE operation_id = ?",
-        (to_plain_json(running), operation_id),
+        (to_json(running), operation_id),
     )
 
 
@@ -182,7 +184,7 @@ def withdraw_restart(db: Db, operation_id: OperationId) -> None:
 
 def set_before_apt(db: Db, operation_id: OperationId, running: Running) -> None:
     """Record what runs on the node before apt starts."""
-    text = to_plain_json(running)
+    text = to_json(running)
     db.execute("UPDATE updates SET before_apt = ? WHERE operation_id = ?", (text, operation_id))
 
 

@@ -7,7 +7,7 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.updates.observations import Observations
 from provd.domain.updates.results import UpdateResult
 from provd.store.database import Db
-from provd.store.json_columns import from_plain_json, to_plain_json
+from provd.store.json_columns import from_json, to_json
 
 
 def put(db: Db, operation_id: OperationId, result: UpdateResult, looks: Observations | None = None) -> None:
@@ -17,7 +17,7 @@ def put(db: Db, operation_id: OperationId, result: UpdateResult, looks: Observat
     """
     db.execute(
         "INSERT OR REPLACE INTO update_results (operation_id, result, looks) VALUES (?, ?, ?)",
-        (operation_id, to_plain_json(result), to_plain_json(looks) if looks else None),
+        (operation_id, to_json(result), to_json(looks) if looks else None),
     )
 
 
@@ -33,14 +33,14 @@ def of_each(db: Db, ids: Collection[OperationId]) -> dict[OperationId, UpdateRes
             WHERE operation_id IN (SELECT value FROM json_each(?))""",
         (json.dumps(list(ids)),),
     )
-    stored = {row["operation_id"]: from_plain_json(row["result"], UpdateResult) for row in rows}
+    stored = {row["operation_id"]: from_json(row["result"], UpdateResult) for row in rows}
     return dict.fromkeys(ids, UpdateResult()) | stored
 
 
 def observations_of(db: Db, operation_id: OperationId) -> Observations | None:
     """Return the observations stored with an operation's result, or None if it is final or missing."""
     row = db.execute("SELECT looks FROM update_results WHERE operation_id = ?", (operation_id,)).fetchone()
-    return from_plain_json(row["looks"], Observations) if row and row["looks"] else None
+    return from_json(row["looks"], Observations) if row and row["looks"] else None
 
 
 def left_open(db: Db, host_id: HostId) -> list[OperationId]:

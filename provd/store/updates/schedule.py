@@ -42,11 +42,6 @@ def put(db: Db, schedule: Schedule, *, skipped: str = "") -> None:
     )
 
 
-def set_zone(db: Db, name: str) -> None:
-    """Set the schedule's time zone, unless it has one."""
-    db.execute("UPDATE update_schedule SET timezone = ? WHERE timezone IS NULL", (name,))
-
-
 def remove(db: Db) -> None:
     db.execute("DELETE FROM update_schedule")
 

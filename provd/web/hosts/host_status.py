@@ -95,7 +95,7 @@ def status_line(facts: StatusFacts) -> StatusLine:
 def _hint_while_running(facts: StatusFacts, running: Operation) -> str:
     """Return the hint for a running operation: why it is paused, what it does, or a password request."""
     if running.paused:
-        return f"It is paused: {running.paused}. Resume or cancel it on its page."
+        return f"It is paused: {running.paused}. {running.after_pause.capitalize()} it on its page."
     unchanged = TRAITS[running.kind].running if facts.host.state in SETTLED else ""
     asks = f"Enter the cluster's root password on the page of {running.noun} {running.id}."
     return " ".join(filter(None, [unchanged, asks if facts.lacks_password else ""]))

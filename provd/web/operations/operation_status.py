@@ -1,5 +1,6 @@
 """What the page of an operation shows beside its log: steps, failure, what can be tried again."""
 
+import json
 from collections.abc import Sequence
 from typing import Any, TypedDict
 
@@ -15,7 +16,6 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome, Traits
 from provd.domain.steps import StepRow
-from provd.host_os.restore import compare
 from provd.parts import Parts
 from provd.provisioning.rebuild.steps.join import cannot_be_added_again
 from provd.status.waits import lacks_password
@@ -87,7 +87,7 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
         "undecided": wipe is not None and wipe.needs_decision,
         "profile": profile,
         "old_settings": old if old is not None and old.has_archive else None,
-        "missing": compare.from_json(old.missing) if old is not None and old.missing else {},
+        "missing": json.loads(old.missing) if old is not None and old.missing else {},
         "undo": _cancel_effects(parts, operation, host) if operation.active and host is not None else [],
         "failure": failure,
         "report": stop_report(operation, failure, since, unfinished) if failure else None,

@@ -226,6 +226,7 @@ def paused_view(parts: Parts, operation: Operation, host: Host) -> View:
         **operation_view(parts, operation),
         "state": host.state,
         "state_since": rfc3339(host.state_since),
+        "can_resume": operation.can_resume,
         "erases": parts.sequencer.will_erase(operation),
         "online": parts.monitoring.cluster_monitor.has_online(host.hostname),
     }

@@ -65,6 +65,6 @@ def test_the_update_moves_the_facts_of_failed_rebuilds_to_their_host():
         migrate(db, migrations())
         pinned = config_backup.pinned(db, 1)
         assert pinned.facts.membership == ClusterEntry(nodeid=9, votes=2)
-        assert SEAL.open(*config_backup.files(db, pinned.id)) == b"files"
+        assert SEAL.open(*config_backup.sealed_archive(db, pinned.id)) == b"files"
         assert unfinished_steps.steps(db, 1) == {"return_guests", "end_maintenance", "start_ceph"}
         assert unfinished_steps.guests(db, 1) == {101: True}

@@ -72,13 +72,13 @@ def test_rejects_other_files(tmp_path: Path) -> None:
 
 
 def test_rolls_back_a_failed_migration(tmp_path: Path) -> None:
-    """Including the schema version."""
+    """Including the earlier steps, so that the next attempt knows the first schema."""
     steps = ["CREATE TABLE first (a);\n", "CREATE TABLE second (a);\nCREATE TABLE first (a);\n"]
     with closing(sqlite3.connect(tmp_path / "x.db", isolation_level=None)) as db:
         with pytest.raises(sqlite3.OperationalError, match="already exists"):
             migrate(db, steps)
-        assert schema_version(db) == 1
-        assert [name for (name,) in db.execute("SELECT name FROM sqlite_schema")] == ["first"]
+        assert schema_version(db) == 0
+        assert db.execute("SELECT name FROM sqlite_schema").fetchall() == []
 
 
 def test_splits_statements() -> None:

@@ -3,11 +3,10 @@
 import json
 from typing import Annotated
 
-import pytest
 from attrs import frozen
 from cattrs import override
 
-from provd.store.json_columns import from_json, from_plain_json, to_ascii_json, to_json, to_plain_json
+from provd.store.json_columns import from_json, to_json
 
 
 @frozen
@@ -20,10 +19,7 @@ class Outer:
     items: tuple[Inner, ...]
 
 
-@pytest.mark.parametrize(
-    ("write", "read"), [(to_json, from_json), (to_ascii_json, from_json), (to_plain_json, from_plain_json)]
-)
-def test_each_format_writes_and_reads_the_released_key(write, read):
+def test_writes_and_reads_the_released_key():
     value = Outer((Inner((1, 2)), Inner()))
-    assert json.loads(write(value)) == {"items": [{"old_name": [1, 2]}, {"old_name": None}]}
-    assert read(write(value), Outer) == value
+    assert json.loads(to_json(value)) == {"items": [{"old_name": [1, 2]}, {"old_name": None}]}
+    assert from_json(to_json(value), Outer) == value

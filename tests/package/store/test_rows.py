@@ -9,6 +9,8 @@ import pytest
 from attrs import frozen
 from cattrs import override
 
+from provd.store import operations
+from provd.store.database import migrate, migrations, schema_version
 from provd.store.read_only import open_read_only
 from provd.store.rows import from_row
 
@@ -40,8 +42,17 @@ def test_a_field_without_a_column_does_not_get_its_default():
         from_row(row_of("NULL old_name"), Job, nodes=())
 
 
-def test_a_fault_report_reads_a_database_that_lacks_a_newer_column(tmp_path):
-    with closing(sqlite3.connect(tmp_path / "old.db")) as db:
-        db.execute("CREATE TABLE jobs AS SELECT NULL old_name")
+def test_a_fault_report_reads_a_migrated_copy_of_an_old_database(tmp_path):
+    with closing(sqlite3.connect(tmp_path / "old.db", isolation_level=None)) as db:
+        migrate(db, migrations()[:30])
+        db.execute(
+            "INSERT INTO operations (hostname, kind, started_by, started_at, outcome, finished_at) "
+            "VALUES ('a', 'wipe', 'b', '2026-01-01', 'done', '2026-01-02')"
+        )
+    before = (tmp_path / "old.db").read_bytes()
     with open_read_only(tmp_path / "old.db") as db:
-        assert from_row(db.execute("SELECT * FROM jobs").fetchone(), Job, nodes=()) == Job(None, ())
+        assert (schema_version(db), [operation.hostname for operation in operations.latest(db, 9)]) == (
+            30,
+            ["a"],
+        )
+    assert (tmp_path / "old.db").read_bytes() == before

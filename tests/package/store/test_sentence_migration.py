@@ -8,16 +8,17 @@ import pytest
 
 from package.store.raw_rows import insert
 from provd.domain.baremetal.hardware import Disk
-from provd.domain.baremetal.identity import Identity
 from provd.domain.disks.contents import CEPH, LUKS, LVM, NOTHING, RUNNING_SYSTEM, ZFS, Content
 from provd.domain.disks.kept import NewSystem
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.updates.versions import Lag
-from provd.proxmox.read.node.machine import Machine
 from provd.store import hosts, unfinished_steps
 from provd.store.admin import self_backup
+from provd.store.baremetal import disk_selections
 from provd.store.database import migrate, migrations, now, timestamp
-from provd.store.json_columns import from_json, to_json
+from provd.store.host_os import config_backup
 from provd.store.updates import pending, version_lags
+from provd.system.time_zone import local_zone_name
 from provd.web.provisioning.system_disks import inspected_disk_view
 
 QEMU = Lag("pve-qemu-kvm", "1:10.1.2-3", "11.0.0-1~rc1")
@@ -116,15 +117,14 @@ def test_a_test_machine_that_has_ended(db, advice):
         ("", NOTHING),
     ],
 )
-def test_the_stored_words_about_disks_become_fields(words, held):
+def test_the_stored_words_about_disks_become_fields(db, words, held):
     disk = Disk(device="/dev/sda", contents=(held,))
-    for value, old in (
-        (disk, {"device": "/dev/sda", "contents": [words]}),
-        (NewSystem(volume=held), {"volume": words}),
-        (Machine(Identity(), {"a": (held,)}), {"identity": {}, "contents": {"a": [words]}}),
-    ):
-        for stored in (old, json.loads(to_json(value))):
-            assert from_json(json.dumps(stored), type(value)) == value
+    old = {"names": [], "chosen": [{"device": "/dev/sda", "contents": [words]}], "system": {"volume": words}}
+    insert(db, "disk_selections", operation_id=1, record=json.dumps(old))
+    migrate(db, migrations())
+    assert disk_selections.find(db, 1) == DiskSelection(
+        names=(), chosen=(disk,), system=NewSystem(volume=held)
+    )
     assert inspected_disk_view(disk, "", selected=False)["contents"] == (words,)
 
 
@@ -142,3 +142,36 @@ def test_an_address_that_the_host_has_reported_is_only_remembered(db, ip, is_use
     db.execute("UPDATE hosts SET options = ?, ip = ?", (json.dumps({"address": address}), ip))
     migrate(db, migrations())
     assert (hosts.get(db, 1).address_used_at is not None) is is_used
+
+
+def test_guests_get_their_kind_where_it_is_known(db):
+    migrate(db, migrations()[:79])
+    insert(db, "known_guests", vmid=100, kind="lxc", node="pve1", name="files")
+    guests = [{"vmid": vmid, "interruption": "off"} for vmid in (100, 101)]
+    insert(db, "update_results", operation_id=1, result=json.dumps({"guests": guests}))
+    migrate(db, migrations())
+    [stored] = db.execute("SELECT result FROM update_results").fetchone()
+    assert [guest["kind"] for guest in json.loads(stored)["guests"]] == ["lxc", ""]
+
+
+def test_the_differences_of_a_restore_get_their_titles(db):
+    missing = json.dumps({"zfs_pools": ["tank"], "packages": []})
+    insert(db, "snapshots", host_id=1, taken_at=timestamp(now()), facts="{}", missing=missing)
+    migrate(db, migrations())
+    assert json.loads(config_backup.find(db, 1).missing) == {"ZFS pools": ["tank"]}
+
+
+def test_a_schedule_gets_the_zone_of_this_machine(db):
+    options = dict.fromkeys(("restart_guests", "shut_down_guests", "restart_hosts"), 0)
+    insert(
+        db,
+        "update_schedule",
+        id=1,
+        weekday="sunday",
+        week="every",
+        window="02:00-05:00",
+        skipped="",
+        **options,
+    )
+    migrate(db, migrations())
+    assert db.execute("SELECT timezone FROM update_schedule").fetchone()[0] == local_zone_name(now())

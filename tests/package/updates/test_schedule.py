@@ -275,12 +275,11 @@ def move_to():
 
 
 @pytest.mark.parametrize("zone", ["America/Los_Angeles", "PST8PDT,M3.2.0,M11.1.0"])
-@pytest.mark.parametrize("is_old", [False, True])
-async def test_a_schedule_keeps_its_times_on_another_machine(lab, autojump_clock, move_to, zone, is_old):
+async def test_a_schedule_keeps_its_times_on_another_machine(lab, autojump_clock, move_to, zone):
     move_to(zone)
     await lab.scheduler.turn_off("anna")
     plain = evolve(SCHEDULE, timezone=None)
-    await (lab.store.write(lambda db: stored.put(db, plain)) if is_old else lab.scheduler.save(plain, "anna"))
+    await lab.scheduler.save(plain, "anna")
     await lab.run_until(60)
     move_to("UTC")
     await lab.scheduler.save(evolve(plain, restart_guests=True), "anna")

@@ -5,7 +5,6 @@ import json
 import sqlite3
 import tarfile
 from contextlib import closing
-from datetime import timedelta
 from unittest.mock import ANY
 
 import httpx
@@ -13,11 +12,8 @@ import pytest
 
 from provd.config.provisioning import load_config
 from provd.config.server_types import load_server_types
-from provd.domain.lifecycle import ALL_STATES
-from provd.store.database import open_store
-from provd.store.run_marker import RunMarker
 from scenarios.compat.snapshots import FIRST, RELEASES, load, write_database, write_state
-from scenarios.compat.stopped_operations import stopped
+from scenarios.compat.stopped_operations import TOO_OLD, stopped
 from support.daemon.command import provd
 
 each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
@@ -109,7 +105,7 @@ async def test_a_backup_is_restored(world, release, tmp_path):
     ]
     assert_contains((await world.call("GET", "/api/hosts"))["hosts"], kept)
     running, *ended = (await world.call("GET", "/api/operations"))["operations"]
-    assert "restored" in running["paused"]
+    assert ("before 0.9.0" if release in TOO_OLD else "restored") in running["paused"]
     assert [operation["outcome"] for operation in ended] == ["cancelled", "done"]
 
 
@@ -158,11 +154,3 @@ async def test_saved_settings_and_archives_open_whole(world, file):
 def test_the_example_files_are_valid(release):
     assert load_config(release / "examples/provisioning.yaml", {}).server.public_url
     assert load_server_types(release / "examples/server-types.yaml")
-
-
-def test_an_old_copy_of_the_first_release_continues_nothing(tmp_path):
-    release = RELEASES[0]
-    snapshot = load(release / "stopped/rebuild-joining.yaml", age=timedelta(days=2))
-    write_database(tmp_path / "provd.db", release, snapshot["rows"])
-    with open_store(tmp_path / "provd.db") as store:
-        assert RunMarker(tmp_path, store).doubt().paused == ALL_STATES

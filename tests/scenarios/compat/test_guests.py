@@ -5,12 +5,13 @@ from functools import partial
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
-from scenarios.compat.stopped_operations import finish, replayed, stopped
+from scenarios.compat.stopped_operations import TOO_OLD, continued, finish, replayed, stopped
 from scenarios.recovery.guest_tasks import guest
 from scenarios.recovery.rescued_guests import data
 from scenarios.updates.small_clusters import dry_run, running
 
 RETURN = "/api/hosts/1/return"
+RESCUE = {"old_system_is_off": True}
 ROOT = "fast:vm-102-disk-0"
 DISK = "pool:vm-103-disk-0"
 
@@ -41,7 +42,11 @@ async def test_rescued_guests_run_and_can_return(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         machine = world.node_machine(3)
         await replay.update()
-        await assert_done(world, {"id": 1})
+        if file.stem == "rescue" and replay.release in TOO_OLD:
+            await world.call("POST", "/api/operations/1/cancel")
+            await assert_done(world, await world.call("POST", "/api/hosts/1/rescue", RESCUE, expect=202))
+        else:
+            await assert_done(world, {"id": 1})
         assert running(world) == {102, 103, 104}
         assert {guest(world, 102).node, guest(world, 103).node} <= {"pve1", "pve2"}
         await world.power_on_node(machine)
@@ -54,7 +59,10 @@ async def test_a_return_of_guests_ends(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
         await replay.update()
-        await assert_done(world, {"id": 2})
+        if replay.release in TOO_OLD:
+            await world.call("POST", "/api/operations/2/cancel")
+            await world.call("POST", RETURN, {}, expect=202)
+        await assert_done(world, {"id": 3 if replay.release in TOO_OLD else 2})
         await assert_returned(world)
 
 
@@ -89,7 +97,7 @@ async def test_a_removed_replication_job_comes_back_and_spares_the_old_volume(tm
         assert contents.read(state, "pve3", old_volume["volume"]) == "before the failover"
 
 
-@stopped("move-started", "move-waiting")
+@continued("move-started", "move-waiting")
 async def test_a_node_moves_to_another_machine_with_its_guests(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         old = replay.machine = world.node_machine(3)
@@ -111,7 +119,7 @@ async def test_a_node_moves_to_another_machine_with_its_guests(tmp_path, file):
         assert old.wipes() == 0
 
 
-@stopped("rebuild-backed-up")
+@continued("rebuild-backed-up")
 async def test_a_rebuild_restores_the_final_backup_of_the_release(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         replay.prepare_old_system()
@@ -124,7 +132,7 @@ async def test_a_rebuild_restores_the_final_backup_of_the_release(tmp_path, file
         assert {guest(world, 100).node, guest(world, 101).node} == {"pve3"}
 
 
-@stopped("replacement-guest")
+@continued("replacement-guest")
 async def test_a_replacement_restores_the_chosen_guest(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         replay.machine = world.node_machine(3) if "pve3" in replay.snapshot["members"] else world.machine(3)
@@ -147,7 +155,7 @@ async def resume_drained(replay):
     assert replay.machine.wipes() == 0
 
 
-@stopped("update-drained")
+@continued("update-drained")
 async def test_an_update_returns_the_migrated_guest(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await resume_drained(replay)
@@ -156,7 +164,7 @@ async def test_an_update_returns_the_migrated_guest(tmp_path, file):
         assert world.cluster.read().ha_maintenance == []
 
 
-@stopped("maintenance-drained")
+@continued("maintenance-drained")
 async def test_a_maintenance_begins_and_its_end_returns_the_migrated_guest(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await resume_drained(replay)
@@ -166,7 +174,7 @@ async def test_a_maintenance_begins_and_its_end_returns_the_migrated_guest(tmp_p
         assert world.cluster.read().ha_maintenance == []
 
 
-@stopped("move-drained", "decommission-drained")
+@continued("move-drained", "decommission-drained")
 async def test_a_node_goes_away_and_its_migrated_guest_keeps_running(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await resume_drained(replay)

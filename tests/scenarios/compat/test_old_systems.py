@@ -4,7 +4,7 @@ from functools import partial
 
 from deploy.lab.cluster.node.machine import Machine as NodeMachine
 from deploy.lab.cluster.storage import contents
-from scenarios.compat.stopped_operations import FIRST_ONE, finish, replayed, stopped
+from scenarios.compat.stopped_operations import FIRST_ONE, continued, finish, replayed
 
 
 async def assert_back(world, machine):
@@ -23,7 +23,7 @@ async def assert_back(world, machine):
     assert (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"] == []
 
 
-@stopped("rehearsal")
+@continued("rehearsal")
 async def test_a_rehearsal_reaches_the_installer_and_erases_nothing(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         replay.prepare_old_system()
@@ -37,7 +37,7 @@ async def test_a_rehearsal_reaches_the_installer_and_erases_nothing(tmp_path, fi
         await assert_back(world, replay.machine)
 
 
-@stopped("reboot", "repair-guests")
+@continued("reboot", "repair-guests")
 async def test_a_node_that_has_booted_gets_its_guests_back(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         replay.prepare_old_system()
@@ -47,7 +47,7 @@ async def test_a_node_that_has_booted_gets_its_guests_back(tmp_path, file):
         await assert_back(world, replay.machine)
 
 
-@stopped("failed-boot")
+@continued("failed-boot")
 async def test_the_old_system_comes_back_after_a_failed_boot(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         replay.prepare_old_system()

@@ -1,10 +1,8 @@
-"""An operation that a release has started finishes after an update."""
+"""An operation that 0.9.0 or a later release has started finishes after an update."""
 
-from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 from provd.domain.activity import Event
-from scenarios.compat.snapshots import FIRST
-from scenarios.compat.stopped_operations import FIRST_ONE, finish, replayed, resume, stopped
+from scenarios.compat.stopped_operations import FIRST_ONE, continued, finish, replayed, stopped
 
 
 async def assert_rebuilt(world, replay):
@@ -19,27 +17,16 @@ async def assert_rebuilt(world, replay):
     assert cluster.ha_maintenance == []
 
 
-@stopped("rebuild-draining", "rebuild-pxe_ready")
+@continued("rebuild-draining", "rebuild-pxe_ready")
 async def test_a_node_that_still_runs_is_rebuilt(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
         await replay.update()
-        await finish(replay, can_erase=True)
-        await assert_rebuilt(world, replay)
-
-
-@stopped("rebuild-left")
-async def test_a_node_that_has_left_its_cluster_boots_the_installer(tmp_path, file):
-    async with replayed(tmp_path, file) as (world, replay):
-        replay.machine = world.node_machine(3)
-        assert run_program(world.cluster.machine_root("pve1"), "pvecm", "delnode", "pve3") == 0
-        await replay.update()
-        world.power_on(replay.machine)
         await finish(replay)
         await assert_rebuilt(world, replay)
 
 
-@stopped("rebuild-disabled")
+@continued("rebuild-disabled")
 async def test_a_disabled_node_boots_the_installer(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         replay.prepare_old_system()
@@ -49,20 +36,18 @@ async def test_a_disabled_node_boots_the_installer(tmp_path, file):
         await assert_rebuilt(world, replay)
 
 
-@stopped("rebuild-pxe_booted")
+@continued("rebuild-pxe_booted")
 async def test_an_installer_without_an_answer_file_gets_one(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.install("rebuild", "pxe_booted")
         await replay.update()
-        if replay.release.name == FIRST:  # The reason of the pause asks for this.
-            await world.power_off(replay.machine)
-            await resume(world)
-            world.power_on(replay.machine)
         await finish(replay)
         await assert_rebuilt(world, replay)
 
 
-@stopped("rebuild-installing", "rebuild-installed", "rebuild-first_boot", "rebuild-joining", "rebuild-joined")
+@continued(
+    "rebuild-installing", "rebuild-installed", "rebuild-first_boot", "rebuild-joining", "rebuild-joined"
+)
 async def test_an_erased_machine_becomes_a_node(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.install("rebuild", file.stem.removeprefix("rebuild-"))
@@ -73,7 +58,7 @@ async def test_an_erased_machine_becomes_a_node(tmp_path, file):
         await assert_rebuilt(world, replay)
 
 
-@stopped("rebuild-returning")
+@continued("rebuild-returning")
 async def test_the_guests_return(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
@@ -83,7 +68,7 @@ async def test_the_guests_return(tmp_path, file):
         assert replay.machine.wipes() == 0
 
 
-@stopped("rejoin")
+@continued("rejoin")
 async def test_a_rejoin_uses_the_key_of_the_failed_rebuild(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.install("rejoin", "first_boot")
@@ -92,18 +77,18 @@ async def test_a_rejoin_uses_the_key_of_the_failed_rebuild(tmp_path, file):
         await assert_rebuilt(world, replay)
 
 
-@stopped("decommission")
+@continued("decommission")
 async def test_a_node_is_removed(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
         await replay.update()
-        await finish(replay, can_erase=True)
+        await finish(replay)
         assert list(world.node_states()) == ["pve1", "pve2"]
         assert replay.machine.wipes() == 0
         await world.call("GET", "/api/hosts/1", expect=404)
 
 
-@stopped("profile")
+@continued("profile")
 async def test_a_profile_is_applied(tmp_path, file):
     async with replayed(tmp_path, file) as (_, replay):
         await replay.run_node()
@@ -112,7 +97,7 @@ async def test_a_profile_is_applied(tmp_path, file):
         assert "ntp.example.org" in (replay.machine.root / "etc/chrony/sources.d/provd.sources").read_text()
 
 
-@stopped("renewal")
+@continued("renewal")
 async def test_a_rollout_ends(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
@@ -136,7 +121,7 @@ async def test_a_maintenance_can_be_ended(tmp_path, file):
         assert cluster.ha_maintenance == []
 
 
-@stopped("update")
+@continued("update")
 async def test_a_node_is_updated(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
@@ -147,7 +132,7 @@ async def test_a_node_is_updated(tmp_path, file):
         assert [guest.node for guest in world.cluster.read().guests] == ["pve3"]
 
 
-@stopped("create")
+@continued("create")
 async def test_a_cluster_is_created(tmp_path, file):
     async with replayed(tmp_path, file, nodes=0) as (world, replay):
         replay.machine = world.machine(3)
@@ -158,7 +143,7 @@ async def test_a_cluster_is_created(tmp_path, file):
         assert world.cluster.read().name == "home"
 
 
-@stopped("wipe-waiting", "wipe-erasing")
+@continued("wipe-waiting", "wipe-erasing")
 async def test_a_wipe_gets_its_certificate(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         replay.machine = world.machine(3)
@@ -180,7 +165,7 @@ async def test_a_wipe_gets_its_certificate(tmp_path, file):
         assert disk["state"] == "erased"
 
 
-@stopped("restart-rollout")
+@continued("restart-rollout")
 async def test_a_restart_of_the_cluster_ends(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
@@ -191,7 +176,7 @@ async def test_a_restart_of_the_cluster_ends(tmp_path, file):
         )
 
 
-@stopped("replacement-started", "replacement-pxe_ready")
+@continued("replacement-started", "replacement-pxe_ready")
 async def test_a_dead_node_is_replaced(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         replay.machine = world.node_machine(3) if "pve3" in replay.snapshot["members"] else world.machine(3)
@@ -203,7 +188,7 @@ async def test_a_dead_node_is_replaced(tmp_path, file):
         await assert_rebuilt(world, replay)
 
 
-@stopped("inspection")
+@continued("inspection")
 async def test_a_machine_is_inspected(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
@@ -213,7 +198,7 @@ async def test_a_machine_is_inspected(tmp_path, file):
         assert machine.wipes() == 0
 
 
-@stopped("maintenance-ending")
+@continued("maintenance-ending")
 async def test_a_maintenance_ends(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
@@ -224,7 +209,7 @@ async def test_a_maintenance_ends(tmp_path, file):
         assert cluster.ha_maintenance == []
 
 
-@stopped("addition", "replacement-onto")
+@continued("addition", "replacement-onto")
 async def test_a_manually_installed_system_joins(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         if file.stem == "addition":
@@ -238,7 +223,7 @@ async def test_a_manually_installed_system_joins(tmp_path, file):
         await assert_rebuilt(world, replay)
 
 
-@stopped("selftest")
+@continued("selftest")
 async def test_a_test_installation_ends_and_removes_its_guest(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         await replay.run_node()
@@ -250,7 +235,7 @@ async def test_a_test_installation_ends_and_removes_its_guest(tmp_path, file):
         assert world.rows("SELECT hostname FROM hosts") == [("pve3",)]
 
 
-@stopped("repair")
+@continued("repair")
 async def test_a_repair_finishes_the_unfinished_step(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         assert 'INSERT INTO "leftovers"' in replay.snapshot["rows"]

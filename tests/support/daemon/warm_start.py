@@ -27,7 +27,7 @@ for name in environment().list_templates():
 for kind in (Config, ServerTypesFile):
     yaml_file.PARSER.get_structure_hook(kind)
 answer_schema.PARSER.get_structure_hook(answer_schema.AnswerFile)
-json_columns.PARSER.get_structure_hook(Hardware)
+json_columns.CONVERTER.get_structure_hook(Hardware)
 
 gc.collect()
 gc.freeze()

@@ -18,7 +18,7 @@ class Mark:
 
     vmid: int
     kind: str = field(default="", eq=False)
-    """`qemu` or `lxc`. Records of earlier releases lack it."""
+    """`qemu` or `lxc`. Empty: it is unknown."""
     name: str
     identity: str
     key: str = ""

@@ -7,7 +7,7 @@ from typing import Literal
 from attrs import define, frozen
 
 from provd.domain.cluster.config_backup import Archive, FileOwner
-from provd.domain.errors import ContentDamaged, NotFound, OtherSealingKey, ProfileFailed, StoreError
+from provd.domain.errors import ContentDamaged, NotFound, OtherSealingKey, StoreError
 from provd.domain.text.file_names import escaped
 from provd.domain.text.labels import source_label
 from provd.domain.text.untrusted_json import one_line
@@ -107,7 +107,7 @@ def explain_read_errors(saved: Saved) -> Iterator[None]:
         yield
     except OtherSealingKey as exc:
         raise OtherSealingKey(f"{label_of(saved)} cannot be read: {exc}. Put that key back") from exc
-    except (ContentDamaged, ProfileFailed) as exc:
+    except ContentDamaged as exc:
         message = (
             f"{label_of(saved)} cannot be read: {exc}. Download its other files, or choose another source"
         )
@@ -159,7 +159,7 @@ async def search(files: SavedFiles, among: Sequence[Saved], path: str, limit: in
                 if hit not in found and len(found) == limit:
                     return Matches(found, unread, has_more=True)
                 found.setdefault(hit, saved)
-        except (StoreError, ProfileFailed) as exc:
+        except StoreError as exc:
             unread.append(f"{label_of(saved)} could not be searched: {exc}")
     return Matches(found, unread)
 
@@ -174,7 +174,7 @@ async def other_copies(files: SavedFiles, host: FileOwner, shown: FolderListing)
     with suppress(StoreError):
         for saved in _archives_and_newest(sources(files, host, None)):
             if saved != shown.saved:
-                with suppress(StoreError, ProfileFailed):
+                with suppress(StoreError):
                     listings.append(await _list(files, saved, shown.item.path, "", 0))
     own = shown.item.file
     return [

@@ -1,6 +1,5 @@
 """Finds what has changed between two configuration backups of a node. Ignores what changes by itself."""
 
-import json
 import re
 from collections.abc import Collection, Iterator, Mapping
 
@@ -16,24 +15,24 @@ from provd.host_os.restore import network
 from provd.host_os.restore.apt.packages import installed
 from provd.host_os.restore.preview import shown
 from provd.proxmox.read.node.machine import Machine
-from provd.store.json_columns import PARSER, to_json
+from provd.store.json_columns import from_json, to_json
 
 ROOT_KEY = "root/.ssh/id_rsa.pub"
 
-_MACHINE = "provd/machine.json"
+MACHINE = "provd/machine.json"
 _DATA = re.compile(r"(?!(boot|etc|home|root|tmp|usr|var)/)[^/]+/[^/]+(?=/)|var/(lib/[^/]+|www)(?=/)")
 _VOLATILE = re.compile(r"etc/\.git/.*|.*(\.log|_history|known_hosts(\.old)?|\.viminfo|\.pyc)", re.DOTALL)
 
 
 def with_machine(system: SystemFiles, machine: Machine) -> SystemFiles:
     """Return the settings with the description of the hardware added, as provd/machine.json."""
-    return SystemFiles({**system.entries, _MACHINE: Entry.of(to_json(machine))})
+    return SystemFiles({**system.entries, MACHINE: Entry.of(to_json(machine))})
 
 
 def machine_of(system: SystemFiles) -> Machine | None:
     """Return the hardware description in a configuration backup, or None if a rebuild took that backup."""
-    text = system.read(_MACHINE)
-    return PARSER.structure(json.loads(text), Machine) if text else None
+    text = system.read(MACHINE)
+    return from_json(text, Machine) if text else None
 
 
 def changes(old: SystemFiles, old_facts: NodeFacts, new: SystemFiles, new_facts: NodeFacts) -> list[str]:

@@ -50,8 +50,7 @@ class SavedFiles:
     Paths have no slash at either end. The folder `""` is everything. A configuration backup has the output of
     programs in the folder `provd`. A folder does not always have an entry.
 
-    All methods and streams raise `StoreError`: `ContentDamaged` and `OtherSealingKey` say why. Configuration
-    backups of earlier releases can also raise `ProfileFailed`.
+    All methods and streams raise `StoreError`: `ContentDamaged` and `OtherSealingKey` say why.
     """
 
     _backup_files: ConfigBackupFiles

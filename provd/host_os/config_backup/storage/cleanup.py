@@ -47,7 +47,8 @@ class SavedFilesCleanup:
             ScheduledJob(
                 CLEAN, self._clean, is_wanted=self._is_cleanup_due, pause=PAUSE_SECONDS, at_start=True
             ),
-            ScheduledJob(VERIFY, self._verify, at_start=True),
+            # Nothing else reads the backups of a dead node before they are needed.
+            ScheduledJob(VERIFY, lambda _: self.backup_files.verify(), at_start=True),
         ]
 
     async def _clean(self, _: str) -> None:
@@ -58,14 +59,6 @@ class SavedFilesCleanup:
         await self.backup_files.sweep()
         if self.archives.path.exists():
             await self.archives.clean(store, await confirmed_time(self.clock_doubt))
-
-    async def _verify(self, _: str) -> None:
-        """Convert the configuration backups of earlier releases, then check all backups for damage.
-
-        Nothing else reads those of a dead node before they are needed.
-        """
-        await self.backup_files.convert()
-        await self.backup_files.verify()
 
     def _is_cleanup_due(self, _subject: str, _record: Record) -> bool:
         """Whether an operation has ended since the last clean-up."""

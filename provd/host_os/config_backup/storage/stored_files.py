@@ -1,6 +1,6 @@
 """Stores the files of configuration backups in provd's database."""
 
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Iterable, Iterator
 from contextlib import asynccontextmanager, suppress
 from functools import partial
 
@@ -8,14 +8,14 @@ import trio
 from attrs import evolve, field, frozen
 
 from provd.domain.cluster.config_backup import ConfigBackup
-from provd.domain.errors import ContentDamaged, ProfileFailed, StoreError, StoreUnavailable
+from provd.domain.errors import ContentDamaged, StoreUnavailable
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup import paths
 from provd.host_os.config_backup.paths import FileTopic
 from provd.host_os.config_backup.saved_system import SystemFiles, listing
 from provd.host_os.config_backup.storage import trees
 from provd.host_os.config_backup.storage.spool import CHUNK, IN_MEMORY
-from provd.host_os.config_backup.storage.tar import Entry, in_order, unpack
+from provd.host_os.config_backup.storage.tar import Entry, in_order
 from provd.store.database import Db, Store
 from provd.store.host_os import config_backup, content
 from provd.store.host_os.content import ChunkReader, Writer
@@ -46,22 +46,22 @@ class ConfigBackupFiles:
     def entries(self, backup: ConfigBackup, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
         """Yield the path and entry of everything in a configuration backup. See `trees.read` for `seen`.
 
-        Blocks: iterate in a worker thread of Trio. Raises `StoreError` and `ProfileFailed`.
+        Blocks: iterate in a worker thread of Trio. Raises `StoreError`.
         """
-        files = trio.from_thread.run_sync(self.store.read, lambda db: config_backup.files(db, backup.id))
-        if isinstance(files, int):
-            yield from trees.read(ChunkReader(self.store.path, self.seal), files, seen)
-        else:
-            yield from in_order(unpack(self.seal.open(*files)))
+        tree = trio.from_thread.run_sync(self.store.read, lambda db: config_backup.tree_of(db, backup.id))
+        yield from self.entries_of_tree(tree, seen)
+
+    def entries_of_tree(self, tree: int, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
+        return trees.read(ChunkReader(self.store.path, self.seal), tree, seen)
 
     async def open(self, backup: ConfigBackup) -> SystemFiles:
         """Load a configuration backup, verify all its content, and record any damage.
 
         Additions that are damaged are left out, and listed in `provd/damaged`. Backups share their content,
-        so an older one would rarely have them. Raises `StoreError` and `ProfileFailed`.
+        so an older one would rarely have them. Raises `StoreError`.
         """
         try:
-            system = await trio.to_thread.run_sync(self._load, backup)
+            system = await trio.to_thread.run_sync(self.load, self.entries(backup))
         except ContentDamaged:
             with trio.CancelScope(shield=True):
                 await self._note_damage(backup)
@@ -76,13 +76,13 @@ class ConfigBackupFiles:
             with suppress(StoreUnavailable):
                 await self.store.write(partial(content.set_damaged, tree=backup.tree, damaged=True))
 
-    def _load(self, backup: ConfigBackup) -> SystemFiles:
+    def load(self, entries: Iterable[tuple[str, Entry]]) -> SystemFiles:
         """Read and verify all files of a configuration backup, and keep the smallest ones in memory. Blocks.
 
         Raises `ContentDamaged` if a fact or an essential file is damaged. Other damaged files are left out,
         and listed in `provd/damaged`.
         """
-        files = dict(self.entries(backup))
+        files = dict(entries)
         room = IN_MEMORY
         damaged = {}
         for path, entry in sorted(files.items(), key=lambda item: item[1].size):
@@ -109,21 +109,6 @@ class ConfigBackupFiles:
         """Delete the stored content that no configuration backup uses."""
         async with self._writing:
             await content.sweep(self.store, self.seal, config_backup.trees)
-
-    async def convert(self) -> None:
-        """Convert the readable configuration backups of earlier releases from tar.gz to a tree of chunks.
-
-        A tar.gz file only opens as a whole.
-        """
-        for backup in self.store.read(config_backup.of_earlier_releases):
-            try:
-                system = await self.open(backup)
-            except StoreUnavailable:
-                raise
-            except (StoreError, ProfileFailed):
-                continue
-            async with self.saving(system) as tree:
-                await self.store.write(partial(config_backup.set_tree, config_backup_id=backup.id, tree=tree))
 
     async def verify(self) -> None:
         """Read all stored content, and record which configuration backups are damaged."""

@@ -126,7 +126,6 @@ async def _join(context: Context) -> None:
     """
     context = await context.with_password()
     joiner = _joiner(context)
-    await joiner.acquire_lock(context)  # It has the lock, unless an earlier release began this join.
     if isinstance(joiner, ClusterJoin):
         await mark_votes_unfinished(context)
     with join_deadline(context):

@@ -8,7 +8,7 @@ import pytest
 
 from package.baremetal.images.iso_maker import make_iso
 from package.baremetal.images.loader_packages import package, package_of
-from provd.baremetal.images.drivers import DRIVERS, PREVIOUS_DRIVERS, find_drivers, write_drivers
+from provd.baremetal.images.drivers import DRIVERS, find_drivers, write_drivers
 from provd.baremetal.images.files import ImageFiles
 from provd.baremetal.images.iso9660 import IsoVolume
 from provd.baremetal.images.signed_loaders import PACKAGES
@@ -117,10 +117,9 @@ def test_takes_the_firmware_that_drivers_name(tmp_path: Path, readable: bool) ->
         assert (part in found) is readable
 
 
-def test_drivers_of_an_older_import_are_used_until_they_are_replaced(tmp_path: Path) -> None:
+def test_drivers_of_an_older_import_are_replaced(tmp_path: Path) -> None:
     (tmp_path / "vmlinuz").write_bytes(KERNEL)
-    (tmp_path / PREVIOUS_DRIVERS).write_bytes(b"drivers")
-    assert find_drivers(tmp_path) == tmp_path / PREVIOUS_DRIVERS
+    (tmp_path / "drivers-2.img").write_bytes(b"drivers")
     iso = iso_with(tmp_path / "iso", package(CARD, b"a module"))
     ImageFiles(tmp_path).add_drivers(tmp_path, iso, lambda: None)
     assert list(tmp_path.glob("drivers*")) == [find_drivers(tmp_path)] == [tmp_path / DRIVERS]

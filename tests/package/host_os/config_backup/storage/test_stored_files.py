@@ -18,7 +18,6 @@ from provd.store import hosts
 from provd.store.database import now
 from provd.store.host_os import config_backup
 from provd.system.keys import Seal
-from support.archives import archive_of
 
 LARGE = random.Random(1).randbytes(5 * CHUNK + 1)
 
@@ -66,16 +65,11 @@ async def test_growth_follows_the_change_and_unused_content_is_deleted(parts):
     assert stored(parts) == 0
 
 
-@pytest.mark.parametrize("of_a_release", [False, True])
-async def test_a_snapshot_is_listed_and_downloaded(parts, of_a_release):
+async def test_a_snapshot_is_listed_and_downloaded(parts):
     host = await host_in(parts, State.READY)
     saved = parts.host_os.saved_files
     texts = {"etc/a/one": "1", "etc/a/two": "22", "etc/ab": "333"}
     await save(parts, host, {path: Entry.of(text) for path, text in texts.items()})
-    if of_a_release:
-        update = "UPDATE snapshots SET tree_id = NULL, seal_context = 'snapshots/1', sealed_archive = ?"
-        sealed = parts.seal.seal(archive_of(texts), "snapshots/1")
-        await parts.store.write(lambda db: db.execute(update, (sealed,)))
     [backup] = saved.config_backups(host)
     listed = {path: entry.size async for batch in saved.entries(backup, "etc/a") for path, entry in batch}
     assert listed == {"etc/a/one": 1, "etc/a/two": 2}
@@ -88,6 +82,3 @@ async def test_a_snapshot_is_listed_and_downloaded(parts, of_a_release):
     for read in (saved.entry, saved.tar):
         with pytest.raises(NotFound):
             await read(backup, "etc/none")
-    await parts.host_os.system_reader.backup_files.convert()
-    assert saved.config_backups(host)[0].tree is not None
-    assert (await parts.host_os.system_reader.open(backup)).read("etc/ab") == "333"
