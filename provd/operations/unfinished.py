@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 
 from provd.domain.activity import Event, NewActivity
+from provd.domain.cluster.old_system import OldSystem
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
@@ -88,7 +89,7 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
             f"provd has not seen the hold on the guests of {host.hostname} gone.",
             advice=[messages[step], "If provd no longer manages it, remove the host."],
         )
-    is_disabled = record is not None and (record.is_disabled or record.is_half_enabled)
+    is_disabled = record is not None and (record.state is OldSystem.DISABLED or record.state.is_halfway)
     if step == unfinished_steps.RETURN_OLD_SYSTEM and is_disabled:
         raise Conflict(
             f"provd has not finished enabling the old system of {host.hostname}.",

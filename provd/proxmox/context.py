@@ -94,7 +94,7 @@ class OperationContext:
     @property
     def has_lost_old_system(self) -> bool:
         """Whether the node's old system cannot come back, because it is removed or being erased."""
-        return self.is_answered or (self.has_left and not self.awaits_old_system)
+        return self.is_answered or self.has_left
 
     @property
     def awaits_old_system(self) -> bool:

@@ -30,7 +30,7 @@ from provd.proxmox.context import OperationContext
 from provd.store.cluster import departures, way_back
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
-from provd.system.ssh.ssh_client import Session
+from provd.system.ssh.ssh_client import Completed, Session
 
 POLL_SECONDS = 1.0
 DRAIN_SECONDS = 3600.0
@@ -39,6 +39,8 @@ POWER_OFF_SECONDS = 1800.0
 CONNECT_SECONDS = 8.0
 """A machine that is off does not answer. An operation that cleans up must have time left to report that."""
 
+Disarm = Callable[[Session], Awaitable[Completed]]
+"""Runs `disarm_command` on a node."""
 ENABLE_SERVICES = (
     "its cluster services were disabled: rename /etc/corosync/authkey.disarmed-by-provd to authkey and run "
     "`systemctl enable --now corosync pve-ha-crm pve-ha-lrm` on it"
@@ -100,18 +102,14 @@ class ClusterLeave:
 
     # --- out of the cluster ---
 
-    async def take_offline(
-        self, context: OperationContext, after_login: Callable[[], Awaitable[None]] | None = None
-    ) -> None:
+    async def take_offline(self, context: OperationContext, disarm: Disarm) -> None:
         """Disable and stop the cluster services of a running node, which keeps its entry.
 
         The caller holds the membership lock. Raises `SshFailed` and `ClusterFailed`.
         """
         await self._ignore_discarded(context)
         async with self._old_system(context.node) as session:
-            if after_login is not None:
-                await after_login()
-            await _disable_services(context, session)
+            await _disable_services(context, session, disarm)
             await stop_voting(context, self._admin, session)
 
     async def leave_when_offline(self, context: OperationContext) -> None:
@@ -171,7 +169,7 @@ class ClusterLeave:
         removed = finished = False
         try:
             async with self._old_system(context.node) as session:
-                await _disable_services(context, session)
+                await _disable_services(context, session, _disarm)
                 await remove_node(context, self._admin, session)
                 removed = True
                 # Before the database says that it has left: a killed provd would not repeat this.
@@ -305,12 +303,16 @@ class ClusterLeave:
             yield session
 
 
-async def _disable_services(context: OperationContext, session: Session) -> None:
+async def _disarm(session: Session) -> Completed:
+    return await session.run(leave_commands.disarm_command())
+
+
+async def _disable_services(context: OperationContext, session: Session, disarm: Disarm) -> None:
     """Disable the node's cluster services, because a removed node would come back at its next boot.
 
     Raises `SshFailed` if that is impossible.
     """
-    done = await session.run(leave_commands.disarm_command())
+    done = await disarm(session)
     if done.exit_status != 0:
         raise SshFailed(f"its cluster services could not be disabled: {one_line(done.stderr)}")
     await context.report(

@@ -5,6 +5,7 @@ A node can get guests after the gate, until it is offline.
 
 import trio
 
+from provd.cluster.way_back.record import is_only_node
 from provd.domain.errors import CannotInstall, ClusterFailed
 from provd.domain.text.wording import listed
 from provd.proxmox.admin import ClusterAdmin
@@ -17,8 +18,8 @@ ASK_SECONDS = 10.0
 async def require_no_new_guests(admin: ClusterAdmin, context: OperationContext) -> None:
     """Raises `CannotInstall` if the node has a guest that the gate has not seen.
 
-    Raises `ClusterFailed` if that is unknown and the node is still listed. provd does not strand one that it
-    has removed: the removal has logged the guests that it found.
+    Raises `ClusterFailed` if that is unknown although other nodes list the node. provd does not strand one
+    that it has removed: the removal has logged the guests that it found.
     """
     expected = context.safeguards.guests_at_gate
     if (departure := context.departure) is None or expected is None:
@@ -30,7 +31,8 @@ async def require_no_new_guests(admin: ClusterAdmin, context: OperationContext) 
             guests = await admin.guests(context.password, avoid=context.node)
         except ClusterFailed as exc:
             problem = str(exc)
-    if guests is None and (context.must_leave or departure.keep_entry):
+    is_listed_by_others = (context.must_leave or departure.keep_entry) and not is_only_node(context)
+    if guests is None and is_listed_by_others:
         raise ClusterFailed(f"provd could not check that {context.node} has no new guests: {problem}")
     here = (guest for guest in guests or () if guest.node.lower() == context.node.lower())
     if arrived := [guest.label for guest in here if guest.vmid not in expected]:

@@ -1,6 +1,9 @@
 """Disables the old system of a node, and reboots it into PXE. The cluster still lists it."""
 
+from collections.abc import Awaitable, Callable
 from functools import partial
+
+import trio
 
 from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.cluster.final_backup.back_up import require_guests_off, verify_final_backups
@@ -9,18 +12,25 @@ from provd.cluster.leave.steps import RELEASE
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.quorum_guard import dependent_node
 from provd.cluster.way_back import old_system
-from provd.cluster.way_back.last_check import require_not_enabled
+from provd.cluster.way_back.last_check import ENABLED_AGAIN, require_not_enabled
 from provd.cluster.way_back.old_system import System
 from provd.cluster.way_back.record import erased_guests, note_system, observe, own_record, save, update
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
+from provd.domain.cluster.old_system import Observation, OldSystem
 from provd.domain.cluster.way_back import console_advice
 from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
 from provd.domain.lifecycle import State
 from provd.operations.context import Context
 from provd.operations.step import Step
-from provd.proxmox.commands.leave import pxe_reboot_command
+from provd.proxmox.commands.leave import disarm_command, pxe_reboot_command
 from provd.store.database import now
+from provd.system.polling import Pauses
+from provd.system.ssh.ssh_client import Completed, Session
+
+ASK_AGAIN_SECONDS = 30.0
+"""How long a node is asked again. One that somebody has just reset refuses logins for a while."""
+POLL_SECONDS = 2.0
 
 
 def console_advice_in(cluster: Cluster, node: str) -> str:
@@ -40,18 +50,11 @@ def console_advice_in(cluster: Cluster, node: str) -> str:
 async def hold_guests(context: Context) -> None:
     """Record the way back of the only node, and keep its next boots from starting guests."""
     if own_record(context) is None:
-        await context.app_state.change(partial(save, context, await observe(context, is_only_node=True)))
+        await context.app_state.change(partial(save, context, await observe(context, is_alone=True)))
     await context.report(Event.REBUILD_WAY_BACK, console_advice(context.node, is_only_node=True))
     await context.ask(old_system.command())  # If the login fails, nothing can be held.
-    await _begin_disabling(context)
-    system = System.parse(await context.ask(old_system.command("hold")))
-    await update(
-        context,
-        is_disabled=system.is_disabled,
-        is_half_enabled=not system.is_disabled,
-        boot_id=system.boot_id,
-        host_digest=system.host_digest,
-    )
+    await update(context, Observation.DISABLE_BEGINS)
+    await _note_disabled(context, System.parse(await _unless_enabled(context, context.ask, "hold")))
 
 
 async def must_reboot(context: Context) -> bool:
@@ -68,13 +71,20 @@ async def must_reboot(context: Context) -> bool:
 
 
 async def reboot(context: Context) -> None:
-    """Select PXE boot for the next start, and reboot the old system. If that fails, ask the owner to."""
+    """Select PXE boot for the next start, and reboot the old system. If that fails, ask the owner to.
+
+    Raises `CannotInstall` if the system is in use again.
+    """
+    record = own_record(context)
+    boot_id = (await _read_unused(context)).boot_id if record is not None else ""
     await context.services[NetworkStart].select_network_boot(context.host)
-    if own_record(context) is not None:
-        system = await require_unused(context)
-        await update(context, boot_id=system.boot_id, rebooted_at=now(), watched_at=now())
+    if record is not None:
+        await update(context, boot_id=boot_id, rebooted_at=now(), watched_at=now())
     try:
-        await context.ask(pxe_reboot_command(context.host.mac))
+        await _unless_enabled(context, context.ask, "reboot", pxe_reboot_command(context.host.mac))
+    except CannotInstall:
+        await update(context, rebooted_at=record and record.rebooted_at)
+        raise
     except ClusterFailed as exc:
         message = f"provd could not reboot {context.node} ({exc}). Do that by hand, and choose PXE boot"
         await context.report(Event.HOST_POWER_OFF_NEEDED, message, Level.WARNING)
@@ -93,13 +103,12 @@ async def _disable_and_reboot(context: Context) -> str:
         return ""
     if context.services.admin.key is not None and not departure.keep_entry and await must_reboot(context):
         await lock.acquire(context.operation)
-        require_not_enabled(context)
         if await _disable(await context.with_password()):
             await reboot(context)
     await lock.release(context.operation)  # Others can change the cluster while this machine boots.
     require_not_enabled(context)
     record = own_record(context)
-    if context.has_left or (record is not None and record.is_disabled):
+    if context.has_left or (record is not None and record.state is OldSystem.DISABLED):
         return ""
     if erased_guests(context):
         raise CannotInstall(
@@ -110,35 +119,55 @@ async def _disable_and_reboot(context: Context) -> str:
     return "postponed until it is offline"
 
 
-async def require_unused(context: Context) -> System:
-    """Read the old system. Raises `CannotInstall` if somebody has enabled it again, or that is unknown.
-
-    Call it only once this rebuild has begun to disable the system: an earlier one leaves the same marks.
-    """
-    try:
-        system = System.parse(await context.ask(old_system.command()))
-    except ClusterFailed as exc:
-        raise CannotInstall(
-            f"provd could not check whether {context.node} is in use again: {exc}",
-            advice=["Run `provd cluster check`, and start again."],
-        ) from exc
+async def _read_unused(context: Context) -> System:
+    """Read the old system. Raises `CannotInstall` if somebody has enabled it again, or that is unknown."""
+    last_attempt = trio.current_time() + ASK_AGAIN_SECONDS
+    pauses = Pauses(POLL_SECONDS)
+    while True:
+        try:
+            system = System.parse(await context.ask(old_system.command()))
+            break
+        except ClusterFailed as exc:
+            if trio.current_time() > last_attempt:
+                raise CannotInstall(
+                    f"provd could not check whether {context.node} is in use again: {exc}",
+                    advice=["Run `provd cluster check`, and start again."],
+                ) from exc
+        await pauses.wait()
     await note_system(context, system)
-    if system.is_enabled_by_hand and own_record(context) is not None:
-        await update(context, was_seen_enabled=True)
     require_not_enabled(context)
     return system
 
 
-def _is_repeated(context: Context) -> bool:
-    """Whether this rebuild has begun to disable the old system before."""
-    return (record := own_record(context)) is not None and not record.is_untouched
+async def _unless_enabled(
+    context: Context, run: Callable[[str], Awaitable[Completed]], verb: old_system.Verb, command: str = ""
+) -> Completed:
+    """Change the old system with a script that checks it first. Raises `CannotInstall` if it is in use."""
+    require_not_enabled(context)
+    mark = record.mark if (record := own_record(context)) is not None else context.run_name
+    done = await run(old_system.command(verb, mark, command))
+    if done.exit_status == old_system.ENABLED_AGAIN:
+        await update(context, Observation.SEEN_ENABLED_AGAIN)
+        raise CannotInstall(ENABLED_AGAIN.format(context.node))
+    return done
 
 
-async def _begin_disabling(context: Context) -> None:
-    """Record that the old system may be disabled from now on. Raises `CannotInstall` if it is in use."""
-    if _is_repeated(context):
-        await require_unused(context)  # Disabling it again would hide that somebody has enabled it.
-    await update(context, is_untouched=False, is_half_enabled=True)
+async def _note_disabled(context: Context, system: System) -> None:
+    """Record the system as provd has left it, which is what may come back."""
+    await update(
+        context,
+        Observation.DISABLE_VERIFIED if system.is_disabled else Observation.DISABLE_BEGINS,
+        boot_id=system.boot_id,
+        config_version=system.config_version,
+        key_digest=system.key_digest,
+        host_digest=system.host_digest,
+        watched_at=now(),
+    )
+
+
+async def _disarm(context: Context, session: Session) -> Completed:
+    await update(context, Observation.DISABLE_BEGINS)
+    return await _unless_enabled(context, session.run, "disable", disarm_command())
 
 
 async def _disable(context: Context) -> bool:
@@ -146,13 +175,11 @@ async def _disable(context: Context) -> bool:
     leave = context.services[ClusterLeave]
     node = context.node
     cluster = await context.services.admin.cluster(context.password, avoid=node)
-    if (entry := cluster.node(node)) is None:  # Up to 0.8.0, this step removed the node before the reboot.
+    if (entry := cluster.node(node)) is None:  # Its owner has removed it since the gate.
         await leave.leave_when_offline(context)
         return True
     if own_record(context) is None:
         await context.app_state.change(partial(save, context, await observe(context)))
-    if entry.online and _is_repeated(context):  # A failed login below leaves the host armed.
-        await require_unused(context)
     if context.safeguards.guests_at_gate is not None:
         await require_guests_off(context)
     elif erased_guests(context):
@@ -160,8 +187,11 @@ async def _disable(context: Context) -> bool:
     if own_record(context) is not None:
         await context.report(Event.REBUILD_WAY_BACK, console_advice_in(cluster, node))
     try:
-        await leave.take_offline(context, after_login=partial(_begin_disabling, context))
+        await leave.take_offline(context, partial(_disarm, context))
     except SshFailed as exc:
+        record = own_record(context)
+        if entry.online and record is not None and record.state is not OldSystem.UNTOUCHED:
+            await _read_unused(context)  # The script has not checked it, and the host stays armed.
         message = f"provd cannot disable the cluster services of {node}: {exc}"
         if entry.online and dependent_node(cluster, node, entry.votes):  # Its reboot would take the quorum.
             raise CannotInstall(message, advice=["Run `provd cluster check`, and start again."]) from exc
@@ -169,16 +199,7 @@ async def _disable(context: Context) -> bool:
         return False
     if erased_guests(context):  # Only now can no guest start any more.
         await verify_final_backups(context, opens_backups=False)
-    system = await require_unused(context)
-    await update(
-        context,
-        is_disabled=system.is_disabled,
-        is_half_enabled=not system.is_disabled,
-        config_version=system.config_version,
-        key_digest=system.key_digest,
-        host_digest=system.host_digest,
-        watched_at=now(),
-    )
+    await _note_disabled(context, await _read_unused(context))
     return True
 
 

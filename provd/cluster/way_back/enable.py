@@ -15,6 +15,7 @@ from provd.cluster.way_back.old_system import System
 from provd.cluster.way_back.record import note_system, own_record, update, what_changed
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Cluster
+from provd.domain.cluster.old_system import Observation
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import ClusterFailed, HostKeyMismatch
 from provd.domain.operations import Stage
@@ -57,13 +58,13 @@ async def enable(context: Context, record: WayBack, *, is_alone: bool = False) -
     is only enabled once its corosync has met another node.
     """
     assert not context.app_state.offers_installer(context.host), "its guests could run, and then be erased"
-    await update(context, is_disabled=False, is_half_enabled=True)
+    await update(context, Observation.ENABLE_BEGINS)
     if may_have_quorum_alone(context, record):
         await _meet_nodes(context)
     done = await context.ask(old_system.command("release") if record.is_only_node else arm_command())
     if done.exit_status != 0:
         raise ClusterFailed(f"the old system of {context.node} could not be enabled: {done.last_lines}")
-    await update(context, is_half_enabled=False)
+    await update(context, Observation.SEEN_NORMAL)
     if not is_alone:
         await release_guard(context, context.services.admin, await _until_online(context))
         await context.app_state.change(partial(record_return, context, record))
@@ -107,7 +108,7 @@ def record_return(context: Context, record: WayBack, change: Change) -> None:
     """Record that the node has not left after all, and list the guests that its reboot has stopped."""
     db = change.db
     host_id = context.host_id
-    way_back.update(db, host_id, is_back=True, is_disabled=False, is_half_enabled=False)
+    way_back.update(db, host_id, Observation.RETURNED)
     departures.set_stage(db, record.operation_id, Stage.ASKED)
     if (pinned := config_backup.pinned(db, host_id)) is not None and record.is_only_node:
         config_backup.set_facts(db, pinned.id, evolve(pinned.facts, revival=None))

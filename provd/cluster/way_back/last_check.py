@@ -6,7 +6,8 @@ import trio
 
 from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.cluster.ok_to_stop.unavailable import Away, without
-from provd.cluster.way_back.record import erased_guests, own_record
+from provd.cluster.way_back.record import erased_guests, is_only_node, own_record
+from provd.domain.cluster.old_system import OldSystem
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import CannotInstall, ClusterFailed
 from provd.domain.text.wording import listed
@@ -25,7 +26,7 @@ ENABLED_AGAIN = "Somebody has enabled the old system of {} again."
 
 def require_not_enabled(context: OperationContext) -> None:
     """Raise `CannotInstall` if provd has seen the old system enabled after this rebuild had disabled it."""
-    if (record := own_record(context)) is not None and record.was_seen_enabled:
+    if (record := own_record(context)) is not None and not record.state.allows_rebuild:
         raise CannotInstall(ENABLED_AGAIN.format(context.node))
 
 
@@ -33,7 +34,7 @@ def require_watched(context: OperationContext, record: WayBack | None) -> None:
     """Raise `CannotInstall` if the old system is in use, or a guest may have run since its final backup."""
     require_not_enabled(context)
     if erased_guests(context) and not (
-        record is not None and record.is_disabled and record.is_watched(now())
+        record is not None and record.state is OldSystem.DISABLED and record.is_watched(now())
     ):
         raise CannotInstall(
             f"provd has lost sight of {context.node} for too long, so its guests may have run since their "
@@ -49,7 +50,7 @@ async def require_safe_to_erase(admin: ClusterAdmin, context: OperationContext) 
     record = own_record(context)
     if record is not None or context.must_leave:
         require_watched(context, record)
-    if not context.must_leave:
+    if not context.must_leave or is_only_node(context):
         return
     problem = f"no response within {SECONDS:.0f} s"
     pauses = Pauses(POLL_SECONDS)

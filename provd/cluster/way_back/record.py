@@ -9,14 +9,14 @@ from attrs import evolve
 from provd.cluster.way_back import old_system
 from provd.cluster.way_back.old_system import System
 from provd.domain.cluster.cluster import Guest
+from provd.domain.cluster.old_system import Observation
 from provd.domain.cluster.way_back import WayBack, Workload
-from provd.domain.errors import ClusterFailed, HostKeyMismatch
+from provd.domain.errors import ClusterFailed
 from provd.domain.text.wording import listed
 from provd.operations.context import Context
 from provd.proxmox.context import OperationContext
 from provd.store import unfinished_steps
 from provd.store.cluster import way_back
-from provd.store.database import Db
 from provd.store.host_changes import Change
 
 
@@ -26,34 +26,25 @@ def own_record(context: OperationContext) -> WayBack | None:
     return record if record is not None and record.operation_id == context.operation.id else None
 
 
-async def update(context: OperationContext, **fields: Any) -> None:
-    await context.app_state.change(lambda change: way_back.update(change.db, context.host_id, **fields))
+def is_only_node(context: OperationContext) -> bool:
+    """Whether this operation has a way back for a node that is its whole cluster."""
+    return (record := own_record(context)) is not None and record.is_only_node
+
+
+async def update(context: OperationContext, *observations: Observation, **fields: Any) -> None:
+    await context.app_state.change(
+        lambda change: way_back.update(change.db, context.host_id, *observations, **fields)
+    )
 
 
 async def note_system(context: OperationContext, system: System) -> None:
-    """Record how far somebody has enabled the old system. Once it was seen enabled, it may run guests."""
-
-    def changed(db: Db) -> WayBack | None:
-        if (record := way_back.of(db, context.host_id)) is None:
-            return None
-        is_disabled = record.is_disabled and system.is_disabled
-        seen = evolve(
-            record,
-            is_disabled=is_disabled,
-            is_half_enabled=system.needs_enabling and not is_disabled,
-            was_seen_enabled=record.was_seen_enabled or is_disabled != record.is_disabled,
-        )
-        return seen if seen != record else None
-
-    def write(change: Change) -> None:
-        if (seen := changed(change.db)) is not None:
-            way_back.put(change.db, context.host_id, seen)
-
-    if context.store.read(changed) is not None:
-        await context.app_state.change(write)
+    """Record the state that follows from what provd has just read on the old system."""
+    record = context.store.read(lambda db: way_back.of(db, context.host_id))
+    if record is not None and record.after(*system.observations(record)) != record:
+        await update(context, *system.observations(record))
 
 
-async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | None:
+async def observe(context: Context, *, is_alone: bool = False) -> WayBack | None:
     """Return the way back of a node that is about to reboot. Raises `ClusterFailed`.
 
     None if provd could bring nothing back: it has no SSH key, or the node is offline already.
@@ -66,27 +57,26 @@ async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | 
     online = tuple(other.name for other in cluster.without_node(node).nodes if other.online)
     earlier = context.store.read(lambda db: way_back.of(db, context.host_id))
     entry = cluster.node(node)
+    is_online = entry is not None and entry.online
     if earlier is not None and not earlier.is_back:
-        if earlier.is_disabled and entry is not None and entry.online:
-            earlier = evolve(earlier, is_disabled=False, is_half_enabled=True)
-        obstacle = earlier.obstacle or "it was not back from an earlier rebuild"
+        if is_online:
+            earlier = earlier.after(Observation.SEEN_ONLINE)
         return evolve(
-            earlier,
+            earlier.after(Observation.NEW_REBUILD),
             operation_id=context.operation.id,
+            mark=context.run_name,
             online=online,
-            obstacle=obstacle,
-            is_untouched=True,
-            was_seen_enabled=False,
+            obstacle=earlier.obstacle or "it was not back from an earlier rebuild",
         )
-    if entry is None or not (entry.online or await _runs_disabled(context)):
+    if not is_online:
         return None
     record = WayBack(
         operation_id=context.operation.id,
         node=node,
-        is_only_node=is_only_node,
+        mark=context.run_name,
+        is_only_node=is_alone,
         has_qdevice=bool(cluster.qdevice_votes),
         online=online,
-        is_untouched=True,
     )
     with suppress(ClusterFailed):  # The operator may have overridden that they cannot be read.
         guests = await admin.guests(context.password, avoid=context.avoided_node)
@@ -94,14 +84,6 @@ async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | 
         record = evolve(record, running=tuple(sorted(running)))
         record = evolve(record, workload=await _workload(context, guests))
     return record
-
-
-async def _runs_disabled(context: Context) -> bool:
-    """Whether the node answers with disabled services. An upgrade can interrupt the removal of 0.8.0."""
-    with suppress(HostKeyMismatch):
-        system = await old_system.probe(context.services.admin, context.node)
-        return system is not None and system.is_disabled
-    return False
 
 
 def save(context: Context, record: WayBack | None, change: Change) -> None:

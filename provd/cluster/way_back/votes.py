@@ -6,6 +6,7 @@ from provd.cluster.way_back import old_system
 from provd.cluster.way_back.record import note_system, own_record
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
+from provd.domain.cluster.old_system import OldSystem
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.lifecycle import State
 from provd.proxmox.admin import ClusterAdmin
@@ -24,7 +25,7 @@ async def keep_quorum(
         return
     if (system := await old_system.probe(admin, record.node)) is not None:
         is_safe = system.is_disabled
-        if not is_safe and record.is_disabled:
+        if not is_safe and record.state is OldSystem.DISABLED:
             await note_system(context, system)
     elif context.operation.paused:  # The record may be from an old backup of provd.
         is_safe = False
@@ -32,8 +33,8 @@ async def keep_quorum(
         # The owner can have enabled it out of provd's sight. With most of the votes, it has quorum then.
         is_booting = context.host.state is State.PXE_BOOTED
         current = own_record(context)
-        is_unused = (
-            current is not None and (current.is_disabled or is_booting) and not current.was_seen_enabled
+        is_unused = current is not None and (
+            current.state is OldSystem.DISABLED or (is_booting and current.state.allows_rebuild)
         )
         is_safe = is_unused and entry.votes <= votes
     if is_safe:

@@ -17,6 +17,7 @@ from provd.cluster.way_back.last_check import ENABLED_AGAIN, require_watched
 from provd.cluster.way_back.old_system import System
 from provd.cluster.way_back.record import erased_guests, note_system, own_record, update
 from provd.domain.activity import Event, Level
+from provd.domain.cluster.old_system import OldSystem
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import CannotInstall, ClusterFailed, HostKeyMismatch, flatten_errors
 from provd.domain.lifecycle import State
@@ -39,10 +40,9 @@ def watching_old_system(step: Step) -> Step:
             return await step.do(context)
         record = own_record(context)
         if record is None and not context.must_leave:
-            # Up to 0.8.0, nothing held the guests of the only node back.
             return await while_old_system_is_off(step).do(context)
-        was_disabled = record is not None and (record.is_disabled or record.was_seen_enabled)
-        watch = _watch_disabled if was_disabled else _watch_api
+        is_running = record is None or record.state in (OldSystem.UNTOUCHED, OldSystem.DISABLING)
+        watch = _watch_api if is_running else _watch_disabled
         try:
             async with trio.open_nursery() as nursery:
                 nursery.start_soon(watch, context)

@@ -4,9 +4,11 @@ The record is stored as JSON, so a new field needs a default.
 """
 
 from datetime import datetime, timedelta
+from functools import reduce
 
-from attrs import frozen
+from attrs import evolve, frozen
 
+from provd.domain.cluster.old_system import Observation, OldSystem, next_state
 from provd.domain.hosts import OperationId
 
 UNWATCHED_FOR = timedelta(minutes=3)
@@ -32,6 +34,9 @@ class WayBack:
     operation_id: OperationId
     """The rebuild."""
     node: str
+    state: OldSystem = OldSystem.UNTOUCHED
+    mark: str = ""
+    """The name of the rebuild in the mark that it leaves on the old system."""
     is_only_node: bool = False
     has_qdevice: bool = False
     online: tuple[str, ...] = ()
@@ -47,14 +52,6 @@ class WayBack:
     config_version: str = ""
     key_digest: str = ""
     host_digest: str = ""
-    is_untouched: bool = False
-    """Whether this rebuild has not begun to disable the old system."""
-    is_disabled: bool = False
-    """Whether provd has seen the old system disabled, and never otherwise since."""
-    is_half_enabled: bool = False
-    """Whether a part of it may be disabled, such as its HA services, although `is_disabled` is not set."""
-    was_seen_enabled: bool = False
-    """Whether provd has seen it enabled again after it was disabled. It may be in use then."""
     rebooted_at: datetime | None = None
     watched_at: datetime | None = None
     """Until when provd knows that no guest has run since its final backup."""
@@ -63,7 +60,13 @@ class WayBack:
     """Why only the owner may bring the old system back, as a clause."""
     delay: str = ""
     """Why provd cannot bring it back for now, as a clause."""
-    is_back: bool = False
+
+    @property
+    def is_back(self) -> bool:
+        return self.state is OldSystem.BACK
+
+    def after(self, *observations: Observation) -> "WayBack":
+        return evolve(self, state=reduce(next_state, observations, self.state))
 
     def is_watched(self, at: datetime) -> bool:
         return self.watched_at is not None and abs(at - self.watched_at) <= UNWATCHED_FOR
@@ -77,7 +80,7 @@ class WayBack:
             if self.is_only_node
             else f"The cluster still lists {node}, but provd has not brought its old system back yet."
         )
-        if self.is_half_enabled and not self.is_only_node:
+        if self.state.is_halfway and not self.is_only_node:
             place += " Its HA may be off."
         if self.ignored:
             place += f" HA ignores {', '.join(self.ignored)}."

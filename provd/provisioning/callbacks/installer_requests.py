@@ -9,7 +9,7 @@ transaction that changes the host to `installing` is on disk, and in that state 
 After a crash in between, the machine waits with an unchanged disk.
 """
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from datetime import timedelta
 
 import trio
@@ -35,7 +35,7 @@ from provd.domain.baremetal.boot_loaders import Refusal
 from provd.domain.baremetal.identity import best_label, model_name
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import CannotInstall, Invalid, MachineRefused
-from provd.domain.hosts import CLOCK_TOLERANCE, Host, HostId, Mac
+from provd.domain.hosts import Host, HostId, Mac
 from provd.domain.lifecycle import Boots, Fact, State
 from provd.domain.operations import Kind
 from provd.domain.text import wording
@@ -49,9 +49,9 @@ from provd.provisioning.callbacks.active_host import (
     registered_host,
 )
 from provd.provisioning.callbacks.disk_reports import DiskReports
-from provd.provisioning.callbacks.guest_check import GuestCheck
+from provd.provisioning.callbacks.erase_check import EraseCheck
 from provd.provisioning.callbacks.identity_check import MachineIdentity
-from provd.provisioning.callbacks.lease_check import LeaseCheck
+from provd.provisioning.callbacks.lease_check import Sender
 from provd.provisioning.callbacks.machine_tokens import MachineTokens, answer_context
 from provd.provisioning.callbacks.new_machines import NewMachineQuestions, announce, record_answered
 from provd.provisioning.callbacks.new_system_reports import NewSystemReports
@@ -94,17 +94,14 @@ class InstallerRequests:
         on_contact: Callable[[BootContact], None],
         mac_of: Callable[[str], Mac | None],
         other_sender: Callable[[str, Mac], Mac | None],
-        clock_difference: Callable[[], Awaitable[timedelta | None]],
         node_machines: NodeMachines,
         disks: DiskReports,
-        guests: GuestCheck,
-        leases: LeaseCheck,
+        erase_check: EraseCheck,
         records: LoaderRecords,
         new_machines: NewMachineQuestions,
     ) -> None:
-        """`mac_of` returns the MAC that uses an address, if known. `clock_difference` asks the cluster."""
-        self._guests = guests
-        self._leases = leases
+        """`mac_of` returns the MAC that uses an address, if known."""
+        self._erase_check = erase_check
         self._records = records
         self._new_machines = new_machines
         self._config = config
@@ -115,7 +112,6 @@ class InstallerRequests:
         self._installer_access = installer_access
         self._on_contact = on_contact
         self._mac_of = mac_of
-        self._clock_difference = clock_difference
         self._refusals = RateLimit(burst=5, seconds=60)
         """Limits the activity rows, because machines can cause any number of them."""
         self.identity = MachineIdentity(app_state, config.server.public_url, other_sender, node_machines)
@@ -171,32 +167,10 @@ class InstallerRequests:
         if self._may_be_answered(host, State.INSTALLING):
             return await self._answer_again(active, served, address)
         if self._may_be_answered(host, State.PXE_BOOTED):
-            await self.check_state()
             await self.identity.check_known(host, machine.identity, address)
             return await self._answer_once(active, machine, address, asked_at)
         self._log_refusal(host, f"{address} requested an answer file")
         raise MachineRefused(f"{host.hostname} is {host.state}")
-
-    async def check_state(self) -> None:
-        """Pause all operations and raise `MachineRefused` if provd's database may be outdated.
-
-        Call it before anything is erased.
-        """
-        await self._app_state.authority.observe()
-        if reason := self._app_state.authority.refusal or await self._clock_problem():
-            await self._runner.pause(reason)
-            raise MachineRefused(reason)
-
-    async def _clock_problem(self) -> str:
-        """Return a message if provd's clock differs too much from the cluster's, else an empty text.
-
-        A VM that was rolled back while it ran has an old clock, and does not know what happened since.
-        """
-        difference = await self._clock_difference()
-        if difference is None or abs(difference) <= CLOCK_TOLERANCE:
-            return ""
-        apart = wording.duration(abs(difference).total_seconds())
-        return f"the clock of provd's machine differs from the cluster's by {apart}"
 
     async def _answer_once(
         self, active: ActiveHost, machine: SystemInfo, address: str, asked_at: float
@@ -233,10 +207,9 @@ class InstallerRequests:
             # The rebuild goes on: anyone can send a request with this MAC.
             raise self._refuse(host, machine, address, str(exc)) from exc
 
-        own = [link.mac for link in machine.links]
-        reason = await self._leases.objection(active, address, nic, own) if plan.address is None else ""
-        if reason := reason or await self._guests.objection(active.operation):
-            raise self._refuse(host, machine, address, reason)
+        sender = Sender(address, nic, [link.mac for link in machine.links])
+        if not (verdict := await self._erase_check.may_erase(active, None if plan.address else sender)):
+            raise self._refuse(host, machine, address, verdict.objection)
         if trio.current_time() - asked_at > INSTALLER_WAITS_SECONDS:
             raise self._refuse(host, machine, address, "the checks took longer than the installer waits")
         doubt = route_warning(machine, nic, self._mac_of(address)) if plan.address is None else None
@@ -244,10 +217,7 @@ class InstallerRequests:
 
         def disarm(change: Change) -> None:
             """Record that the answer file is sent, which ends the installer offer, and store it encrypted."""
-            # Check again inside the transaction: only one of several parallel requests succeeds.
-            armed = self._may_be_answered(hosts.get(change.db, host.id), State.PXE_BOOTED)
-            if not armed or not operations.get(change.db, operation.id).active:
-                raise MachineRefused(f"{host.hostname} is no longer waiting for an answer file")
+            self._erase_check.require_armed(change.db, active)
             if self.disks.selection(change.db, active).seen != selection.seen:
                 raise MachineRefused(f"the disks of {host.hostname} have just changed")
             disk_selections.put(change.db, operation.id, selection)

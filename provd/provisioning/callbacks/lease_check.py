@@ -21,6 +21,17 @@ from provd.store.cluster import node_machines
 from provd.store.host_changes import AppState
 
 
+@frozen
+class Sender:
+    """The machine that has sent a request."""
+
+    address: str
+    nic: Mac
+    """Its management NIC."""
+    own: Collection[Mac]
+    """All its NICs."""
+
+
 def find_lease(
     sender: IPAddress, sender_mac: Mac | None, reported: StaticAddress | None, nic: Mac, own: Collection[Mac]
 ) -> tuple[IPAddress, bool]:
@@ -50,18 +61,18 @@ class LeaseCheck:
         """Remember the lease that the host's live system reports."""
         self._reported[active.host.id] = (active.operation.id, lease)
 
-    async def objection(self, active: ActiveHost, sender: str, nic: Mac, own: Collection[Mac]) -> str:
-        """Fail the operation and return why, if the management NIC `nic` has a lease that is certainly taken.
+    async def objection(self, active: ActiveHost, sender: Sender) -> str:
+        """Fail the operation and return why, if the management NIC has a lease that is certainly taken.
 
-        `sender` is the address of the request, and `own` are all NICs of the machine. A conflict that is not
-        proven is only logged.
+        A conflict that is not proven is only logged.
         """
         host = active.host
+        address, nic, own = sender.address, sender.nic, sender.own
         operation_id, reported = self._reported.get(host.id, (None, None))
         if operation_id != active.operation.id or nic != host.mac:
             reported = None
         try:
-            lease, is_proven = find_lease(ip_address(sender), self.mac_of(sender), reported, nic, own)
+            lease, is_proven = find_lease(ip_address(address), self.mac_of(address), reported, nic, own)
         except ValueError:  # The request came through a Unix socket.
             return ""
         if self._is_own(active, lease):

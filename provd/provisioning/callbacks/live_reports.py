@@ -1,7 +1,7 @@
 """Handles the reports of the live system (see provd/baremetal/live_system/__init__.py)."""
 
 import hmac
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from enum import StrEnum
 
 import trio
@@ -14,7 +14,7 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import LiveTaskFailed, MachineRefused
 from provd.domain.hosts import Host, HostId
-from provd.domain.lifecycle import ANSWERED, Boots, State
+from provd.domain.lifecycle import ANSWERED, Boots
 from provd.domain.operations import Kind
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.secrets import Secret
@@ -22,15 +22,15 @@ from provd.domain.text.untrusted_json import one_line
 from provd.operations.runner import Operations
 from provd.provisioning.callbacks.active_host import ActiveHost, authenticated_host
 from provd.provisioning.callbacks.disk_reports import ERASE, INSTALL, WAIT, DiskReports
-from provd.provisioning.callbacks.guest_check import GuestCheck
+from provd.provisioning.callbacks.erase_check import EraseCheck
 from provd.provisioning.callbacks.inspection_reports import HARDWARE, InspectionReports, parse_lease
 from provd.provisioning.callbacks.installer_log_reports import INSTALLER_LOG, InstallerLogReports
-from provd.provisioning.callbacks.lease_check import LeaseCheck
+from provd.provisioning.callbacks.lease_check import Sender
 from provd.provisioning.callbacks.new_machines import NewMachineQuestions
 from provd.provisioning.callbacks.rehearsal_reports import RehearsalReports
 from provd.provisioning.callbacks.wipe_reports import WipeReports
 from provd.provisioning.progress.last_attempt import RECENT
-from provd.store import activity, hosts, operations
+from provd.store import activity, operations
 from provd.store.baremetal import wipes
 from provd.store.cluster import way_back
 from provd.store.host_changes import AppState, Change
@@ -63,10 +63,8 @@ class LiveReports:
     disks: DiskReports
     log_reports: InstallerLogReports
     rehearsals: RehearsalReports
-    guests: GuestCheck
-    leases: LeaseCheck
+    erase_check: EraseCheck
     new_machines: NewMachineQuestions
-    check_state: Callable[[], Awaitable[None]]
     records: LoaderRecords
 
     async def report(self, host_id: HostId, token: Secret, kind: str, body: bytes, address: str = "") -> str:
@@ -116,8 +114,8 @@ class LiveReports:
         if kind == LiveReport.INSPECTION:
             await self.new_machines.inspected(active.host, parse_live_info(body).identity)
             order = await self.disks.inspected(active, body)
-            self.leases.note(active, parse_lease(body))
-            if order.startswith(ERASE) and not await self._may_erase(active, order, address):
+            self.erase_check.leases.note(active, parse_lease(body))
+            if order.startswith(ERASE) and not await self._record_order(active, order, address):
                 order = WAIT
             return f"{order}\n"
         if udev is not None:
@@ -134,24 +132,20 @@ class LiveReports:
     def _note_hardware(self, host: Host, body: bytes) -> None:
         self.records.set_hardware(host, parse_live_info(body).booted_hardware(host.mac))
 
-    async def _may_erase(self, active: ActiveHost, order: str, address: str) -> bool:
+    async def _record_order(self, active: ActiveHost, order: str, address: str) -> bool:
         """Run the last checks before an order to erase, and record the order if they pass."""
         host = active.host
         operation = active.operation
-        await self.check_state()
         plan = self.disks.plan_of(host)
         keeps_lease = isinstance(plan, InstallPlan) and plan.address is None
         # The live system knows no names of NICs, so the one that boots counts as the management NIC.
-        reason = await self.leases.objection(active, address, host.mac, [host.mac]) if keeps_lease else ""
-        if reason := reason or await self.guests.objection(operation):
-            await self.disks.withhold(active, reason)
+        sender = Sender(address, host.mac, [host.mac])
+        if not (verdict := await self.erase_check.may_erase(active, sender if keeps_lease else None)):
+            await self.disks.withhold(active, verdict.objection)
             return False
 
         def record(change: Change) -> None:
-            current = hosts.get(change.db, host.id)
-            is_armed = current.state is State.PXE_BOOTED and self.app_state.boots(current) is Boots.INSTALLER
-            if not is_armed or not operations.get(change.db, operation.id).active:
-                raise MachineRefused(f"{host.hostname} is no longer waiting for an installation")
+            self.erase_check.require_armed(change.db, active)
             way_back.update(change.db, host.id, obstacle="the live system was told to erase one of its disks")
             if not activity.has_in(change.db, operation.id, [Event.DISKS_ERASING]):
                 message = f"the live system gets the order: {order}"

@@ -7,7 +7,7 @@ from provd.baremetal.parts import BaremetalParts
 from provd.operations.runner import Operations
 from provd.provisioning.callbacks.boot_scripts import BootScripts
 from provd.provisioning.callbacks.disk_reports import DiskReports
-from provd.provisioning.callbacks.guest_check import GuestCheck
+from provd.provisioning.callbacks.erase_check import EraseCheck
 from provd.provisioning.callbacks.installer_log_reports import InstallerLogReports
 from provd.provisioning.callbacks.installer_requests import InstallerRequests
 from provd.provisioning.callbacks.lease_check import LeaseCheck
@@ -38,8 +38,15 @@ class Callbacks:
         disks = DiskReports(
             app_state, baremetal.deadlines, lambda host: plan_or_reason(config, server_types.of(host), host)
         )
-        guests = GuestCheck(app_state, proxmox.admin, proxmox.passwords, operations)
         leases = LeaseCheck(app_state, operations, baremetal.boot.mac_of)
+        erase_check = EraseCheck(
+            app_state,
+            proxmox.admin,
+            proxmox.passwords,
+            operations,
+            leases,
+            proxmox.connection.clock_difference,
+        )
         new_machines = NewMachineQuestions(app_state, proxmox.access.must_confirm)
         requests = InstallerRequests(
             config=config,
@@ -51,15 +58,13 @@ class Callbacks:
             on_contact=on_contact,
             mac_of=baremetal.boot.mac_of,
             other_sender=baremetal.boot.other_sender,
-            clock_difference=proxmox.connection.clock_difference,
             node_machines=proxmox.node_machines,
             disks=disks,
-            guests=guests,
-            leases=leases,
+            erase_check=erase_check,
             records=baremetal.loader_records,
             new_machines=new_machines,
         )
-        wipes = WipeReports(app_state, requests.identity, requests.check_state)
+        wipes = WipeReports(app_state, requests.identity, erase_check)
         logs = InstallerLogReports(
             app_state, operations, requests.identity, requests.rehearsals, baremetal.boot_tracker
         )
@@ -77,10 +82,8 @@ class Callbacks:
                 disks,
                 logs,
                 requests.rehearsals,
-                guests,
-                leases,
+                erase_check,
                 new_machines,
-                requests.check_state,
                 baremetal.loader_records,
             ),
         )

@@ -5,7 +5,6 @@ disks to erase. **Record first, answer second**: the order to erase is saved bef
 boot of the live system gets it again, in case the response was lost.
 """
 
-from collections.abc import Awaitable, Callable
 from datetime import datetime, timedelta
 
 from attrs import Factory, evolve, frozen
@@ -22,6 +21,7 @@ from provd.domain.lifecycle import Fact
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.provisioning.callbacks.active_host import ActiveHost
+from provd.provisioning.callbacks.erase_check import EraseCheck
 from provd.provisioning.callbacks.identity_check import MachineIdentity
 from provd.store import hosts, operations
 from provd.store.baremetal import identities, wipes
@@ -50,8 +50,7 @@ REPORTED = {
 class WipeReports:
     app_state: AppState
     identity: MachineIdentity
-    check_state: Callable[[], Awaitable[None]]
-    """A function that raises `MachineRefused` if provd may have an outdated database."""
+    erase_check: EraseCheck
     _refusals: RateLimit = Factory(lambda: RateLimit(burst=5, seconds=60))
 
     async def report(self, active: ActiveHost, kind: str, body: bytes, address: str) -> str:
@@ -90,8 +89,16 @@ class WipeReports:
             return erase_command(wipe)
         await self.identity.check_not_another_node(host, info.identity, address)
         try:
-            await self.check_state()
+            verdict = await self.erase_check.may_erase(active)
         except MachineRefused:  # all operations are paused now
+            return WAIT
+        if not verdict:
+            message = f"{host.hostname} gets no order to erase: {verdict.objection}"
+            await self.app_state.note_once(
+                NewActivity(
+                    event=Event.OPERATION_WAITS, message=message, level=Level.WARNING, host_id=host.id
+                )
+            )
             return WAIT
 
         def write(change: Change) -> str:

@@ -4,16 +4,14 @@ from contextlib import suppress
 from datetime import timedelta
 
 import trio
-from attrs import evolve
 
 from provd.cluster.dead_node.power_check import OldMachines
 from provd.cluster.ok_to_stop.late_guests import require_no_new_guests
-from provd.cluster.way_back.record import own_record
 from provd.domain.cluster.baseline import Drift, drift
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import CannotInstall, ClusterFailed, Conflict, DeadlinePassed, SshFailed
 from provd.domain.lifecycle import ANSWERED
-from provd.domain.operations import BUILDS, Kind, Stage
+from provd.domain.operations import BUILDS, Kind
 from provd.operations.context import Context
 from provd.provisioning.rebuild.steps.join import HOST_SECONDS, JOIN
 from provd.provisioning.rebuild.steps.temporary_key import REMOVE_KEY
@@ -90,10 +88,7 @@ async def _compare(context: Context, cluster: Cluster) -> None:
     entry = cluster.node(node)
     baseline = read(lambda db: baselines.of(db, operation.id))
     is_reinstalled = entry is not None and await admin.is_reinstalled(entry, baseline)
-    departure = context.departure
-    if departure is not None and context.has_left and own_record(context) is not None:  # The only node.
-        departure = evolve(departure, stage=Stage.RELEASED)
-    change = drift(baseline, departure, entry, is_reinstalled=is_reinstalled)
+    change = drift(baseline, context.departure, entry, is_reinstalled=is_reinstalled)
     if change is Drift.JOINED:
         raise _has_joined(context)
     if change is Drift.LEFT and operation.kind is not Kind.REPLACE:  # That also replaces a removed node.

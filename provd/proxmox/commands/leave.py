@@ -46,7 +46,7 @@ if [ -e "$key.disarmed-by-provd" ]; then
     [ -z "$units" ] || systemctl enable --now $units || exit
 fi
 ! has_qdevice || systemctl start corosync-qdevice || exit
-rm -f "$key.disarmed-by-provd" "$key.units-of-provd"
+rm -f "$key.disarmed-by-provd" "$key.units-of-provd" "${PROVD_ROOT:-}/var/lib/provd-rebuild"
 """
 
 # The exit status must arrive before the network goes down.

@@ -22,6 +22,7 @@ from provd.cluster.way_back.record import note_system, update, what_changed
 from provd.cluster.way_back.votes import keep_quorum
 from provd.domain.activity import Event, Level
 from provd.domain.background_jobs import BackgroundJob
+from provd.domain.cluster.old_system import Observation, OldSystem
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import ClusterFailed, Conflict, HostKeyMismatch
 from provd.domain.hosts import Host, HostId
@@ -110,8 +111,8 @@ class OldSystems:
             if is_online and not record.is_only_node and context.was_paused:
                 await _forget(context)
             else:  # It may only ask for the passphrase of a disk.
-                if is_online and record.is_half_enabled and not record.is_only_node:  # Another system votes.
-                    await update(context, is_half_enabled=False)
+                if is_online and record.state.is_halfway and not record.is_only_node:  # Another system votes.
+                    await update(context, Observation.SEEN_NORMAL)
                 await _tell_owner(context, delay="a system with another SSH host key answers")
             return
         is_in_use = system is not None and is_online and not system.is_disabled
@@ -159,8 +160,8 @@ async def _keep_quorum(context: Context, record: WayBack) -> bool:
     except ClusterFailed:
         return False  # A cluster that does not answer has its own alert.
     if (entry := cluster.node(record.node)) is not None and entry.online:
-        if record.is_disabled and not cluster.is_frozen:
-            await update(context, is_disabled=False, is_half_enabled=True, was_seen_enabled=True)
+        if record.state is OldSystem.DISABLED and not cluster.is_frozen:
+            await update(context, Observation.SEEN_ONLINE)
         return True
     if entry is None and cluster.quorate and not cluster.is_standalone:
         await context.app_state.change(partial(_accept_removal, context))

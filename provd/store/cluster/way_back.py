@@ -4,10 +4,13 @@ from typing import Any
 
 from attrs import evolve
 
+from provd.domain.cluster.old_system import Observation
 from provd.domain.cluster.way_back import WayBack, hold_message
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import Fact, State
+from provd.domain.operations import Stage
 from provd.store import unfinished_steps
+from provd.store.cluster import departures
 from provd.store.database import Db
 from provd.store.json_columns import from_json, to_json
 
@@ -50,10 +53,10 @@ def put(db: Db, host_id: HostId, record: WayBack) -> None:
         unfinished_steps.put(db, host_id, unfinished_steps.RETURN_OLD_SYSTEM, record.message)
 
 
-def update(db: Db, host_id: HostId, **fields: Any) -> None:
-    """Change fields of the host's record, if it still has one."""
+def update(db: Db, host_id: HostId, *observations: Observation, **fields: Any) -> None:
+    """Change the state and other fields of the host's record, if it still has one."""
     if (record := of(db, host_id)) is not None:
-        put(db, host_id, evolve(record, **fields))
+        put(db, host_id, evolve(record.after(*observations), **fields))
 
 
 def forget(db: Db, host_id: HostId) -> None:
@@ -64,13 +67,15 @@ def forget(db: Db, host_id: HostId) -> None:
 def follow(db: Db, host_id: HostId, fact: Fact) -> None:
     """Forget the record if this fact ends the way back, or begins a new attempt after the return.
 
-    The old system can survive that, so the hold on the guests of an only node stays listed until it is gone.
+    An only node has left then, because no other node could remove it. Its old system can survive, so the
+    hold on its guests stays listed until that is gone.
     """
     record = of(db, host_id)
     is_over = fact in (Fact.ANSWER_SENT, Fact.TAKEN_OVER, Fact.ERASED)
     if record is not None and (is_over or (fact is Fact.REBUILD_STARTED and record.is_back)):
         forget(db, host_id)
         if record.is_only_node and not record.is_back:
+            departures.set_stage(db, record.operation_id, Stage.LEFT)
             message = hold_message(record.node.lower())
             unfinished_steps.put(db, host_id, unfinished_steps.RELEASE_GUESTS, message)
     if fact in _END_THE_HOLD:

@@ -9,7 +9,6 @@ from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.faults import Faults
 from provd.cluster.way_back import old_system
 from provd.domain.cluster.way_back import RELEASE_GUESTS, enable_command
-from provd.proxmox.commands.leave import disarm_command
 from provd.proxmox.ssh.shell import shell
 from scenarios.cluster.clusters import cluster_with
 from scenarios.rebuild.failed_boots import NAME, VOLUME, node_of
@@ -22,6 +21,7 @@ pytestmark = pytest.mark.simulated
 DISABLE = "provd.cluster.leave.leave._disable_services"
 STOP_VOTING = "provd.cluster.leave.leave.stop_voting"
 REBOOT = "provd.cluster.way_back.disable.reboot"
+SELECT_PXE = "provd.baremetal.pxe.start_machine.NetworkStart.select_network_boot"
 ENABLE = enable_command(has_qdevice=False)
 
 
@@ -42,8 +42,8 @@ def stop_before(target, directory, *, patch):
 def stop_before_logging(directory, *, patch):
     """Stop when the node is disabled, but provd has no record of that."""
 
-    async def disable(context, session):
-        await session.run(disarm_command())
+    async def disable(context, session, disarm):
+        await disarm(session)
         (directory / "reached").touch()
         await trio.sleep_forever()
 
@@ -125,6 +125,43 @@ async def test_a_node_that_is_enabled_while_provd_disables_it_is_not_rebooted(tm
         assert list(await node.unfinished()) == ["return_guests"]
         await node.repair()
         await node.assert_unchanged()
+
+
+@pytest.mark.parametrize("size", [1, 3])
+async def test_a_node_that_is_enabled_after_the_last_look_is_not_rebooted(tmp_path, monkeypatch, size):
+    patch_daemons(monkeypatch, stop_before, SELECT_PXE, tmp_path)
+    async with node_of(tmp_path, size) as node:
+        rebuild = await stopped_rebuild(node, tmp_path)
+        await node.type_at_console(RELEASE_GUESTS if size == 1 else ENABLE)
+        boots = node.machine.boots
+        (tmp_path / "go").touch()
+
+        await assert_spared(node, rebuild, "Somebody has enabled the old system", boots)
+        await node.repair()
+        await node.assert_unchanged()
+        assert not (node.machine.root / "var/lib/provd-rebuild").is_symlink()
+
+
+def refuse_one_look(directory, *, patch):
+    """The node refuses the first login after it was disabled, as while it reboots."""
+    command = old_system.command
+    verbs = []
+
+    def refusing(verb="describe", *arguments):
+        verbs.append(verb)
+        if verbs[-2:] != ["disable", "describe"]:
+            return command(verb, *arguments)
+        (directory / "refused").touch()
+        return shell("echo Connection refused >&2; exit 255")
+
+    patch.setattr(old_system, "command", refusing)
+
+
+async def test_a_node_that_refuses_one_login_is_asked_again(tmp_path, monkeypatch):
+    patch_daemons(monkeypatch, refuse_one_look, tmp_path)
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, _):
+        assert (await world.until_over(await world.rebuild({"id": 1})))["outcome"] == "done"
+    assert (tmp_path / "refused").exists()
 
 
 async def test_a_restarted_provd_does_not_reboot_a_node_that_has_got_a_guest(tmp_path, monkeypatch):

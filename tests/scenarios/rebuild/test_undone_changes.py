@@ -427,8 +427,7 @@ async def test_a_frozen_list_of_nodes_shows_no_enabled_system(tmp_path):
         with closing(sqlite3.connect(world.database)) as db:
             db.row_factory = sqlite3.Row
             record = way_back.of(db, 1)
-        assert record.is_disabled
-        assert not record.was_seen_enabled
+        assert record.state == "disabled"
 
 
 async def test_a_resumed_rebuild_does_not_erase_an_only_node_that_is_in_use_again(tmp_path):

@@ -5,30 +5,26 @@ It has no cluster to leave, and `cluster/last_node` brings it back.
 
 from collections.abc import Iterator
 
-import trio
 from attrs import evolve
 
 from provd.baremetal.boot_steps import offer_installer
 from provd.cluster.final_backup.back_up import require_guests_off
-from provd.cluster.last_node.steps import WATCH_SECONDS, old_system_runs
+from provd.cluster.last_node.steps import old_system_runs
 from provd.cluster.ok_to_stop.gate import SAVE_CLUSTER, Gate
 from provd.cluster.way_back import disable, enable
 from provd.cluster.way_back.record import own_record
-from provd.domain.errors import CannotInstall, DeadlinePassed
+from provd.domain.errors import CannotInstall
 from provd.domain.lifecycle import ANSWERED, State
 from provd.domain.operations import Stage
 from provd.domain.recovery.last_node import Revival
-from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.provisioning.preflight.last_check import LastCheck
 from provd.provisioning.rebuild.options import is_only_node
-from provd.provisioning.rebuild.steps.last_state import OFF_SECONDS, save_last_state
+from provd.provisioning.rebuild.steps.last_state import save_last_state
 from provd.store.cluster import departures, way_back
-from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
-from provd.system.polling import Pauses
 
 
 async def _release(context: Context) -> None:
@@ -47,58 +43,31 @@ async def _release(context: Context) -> None:
         revival = Revival(cluster=saved.name, config_backup_id=saved_id, others={})
 
     def begin(change: Change) -> None:
-        """Record that the node has left, and offer the installer."""
-        _record(context, change.db, Stage.LEFT, revival)
+        """Record the cluster to restore in the pinned backup, and offer the installer."""
+        pinned = config_backup.pinned(change.db, host.id)
+        assert pinned is not None, "a rebuild pins one when it starts"
+        config_backup.set_facts(change.db, pinned.id, evolve(pinned.facts, revival=revival))
+        departures.set_stage(change.db, context.operation.id, Stage.RELEASED)
         way_back.update(change.db, host.id, watched_at=change.at)
         offer_installer(services, change, host, context.operation)
 
-    if context.must_leave:
+    if context.departure is not None and context.departure.stage is Stage.ASKED:
         await disable.hold_guests(context)
         await services[Gate].wait(context, begin, also=save)
 
 
-def _record(context: Context, db: Db, stage: Stage, revival: Revival | None) -> None:
-    """Save the stage of the node's departure, and record the cluster to restore in its pinned backup."""
-    departures.set_stage(db, context.operation.id, stage)
-    pinned = config_backup.pinned(db, context.host_id)
-    assert pinned is not None, "a rebuild pins one when it starts"
-    config_backup.set_facts(db, pinned.id, evolve(pinned.facts, revival=revival))
-
-
 async def _reboot(context: Context) -> None:
     """Reboot the only node into PXE boot if its old system still runs. The guests must be off."""
-
-    async def still_runs() -> bool:
-        """Whether the host has not PXE booted yet, and its old system still answers."""
-        return context.host.state is State.PXE_READY and await old_system_runs(context)
-
-    if not await still_runs() or not await disable.must_reboot(context):
-        return
-    await require_guests_off(context)
-    has_way_back = own_record(context) is not None
-    if has_way_back:
-        await disable.require_unused(context)  # Before PXE boot is selected.
-    await disable.reboot(context)
-    if has_way_back:
-        return
-    # A rebuild that 0.8.0 has released would take an answer of the old system for a failed boot.
-    with trio.move_on_after(OFF_SECONDS):
-        pauses = Pauses(WATCH_SECONDS)
-        while await still_runs():
-            await pauses.wait()
-        return
-    raise DeadlinePassed(f"{context.node} did not reboot within {duration(OFF_SECONDS)}.")
+    is_waiting = context.host.state is State.PXE_READY
+    if is_waiting and await old_system_runs(context) and await disable.must_reboot(context):
+        await require_guests_off(context)
+        await disable.reboot(context)
 
 
 async def _undo(context: Context) -> None:
-    """Record that the node has not left after all, if its old system still runs and was not overwritten.
-
-    That system is still the whole cluster, so the earlier steps can be undone on it.
-    """
+    """Release the guests of an old system that still runs, so that the earlier steps can be undone on it."""
     if (record := own_record(context)) is not None:
         await enable.undo(context, record)
-    elif context.has_left and context.host.state not in ANSWERED and await old_system_runs(context):
-        await context.app_state.change(lambda change: _record(context, change.db, Stage.ASKED, None))
 
 
 def advice_after_failure(context: Context) -> Iterator[str]:

@@ -62,7 +62,7 @@ async def context(monkeypatch):
     fake.with_password.return_value = fake
     fake.services.admin.cluster = AsyncMock(return_value=Mock())
     monkeypatch.setattr(disable, "own_record", lambda _: WayBack(operation_id=1, node="pve3"))
-    monkeypatch.setattr(disable, "require_unused", AsyncMock())
+    monkeypatch.setattr(disable, "_read_unused", AsyncMock())
     monkeypatch.setattr(disable, "require_not_enabled", Mock())
     await back_up.BACK_UP_GUESTS.do(fake)
     return fake

@@ -2,6 +2,7 @@
 
 from contextlib import nullcontext
 from datetime import timedelta
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -17,7 +18,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Safeguards, Stage
 from provd.domain.steps import StepRow
 from provd.operations.context import Context
-from provd.provisioning.callbacks.guest_check import GuestCheck
+from provd.provisioning.callbacks.erase_check import EraseCheck
 from provd.provisioning.rebuild.steps.join import JOIN
 from provd.store import operations, steps
 from provd.store.cluster import safeguards
@@ -118,9 +119,12 @@ async def test_a_node_without_the_temporary_key_is_left_alone(parts, about_to_jo
 async def test_no_answer_file_for_a_removed_node_that_is_listed_again(parts, admin):
     """Nothing has paused the operation, as in a copy of provd that runs beside the original."""
     operation = await recorded(parts, Kind.REBUILD, Stage.LEFT)
-    check = GuestCheck(parts.app_state, admin, parts.proxmox.passwords, parts.operations)
+    no_difference = AsyncMock(return_value=None)
+    check = EraseCheck(
+        parts.app_state, admin, parts.proxmox.passwords, parts.operations, Mock(), no_difference
+    )
     admin.cluster.side_effect = [UNLISTED, DEAD, OFFLINE]
-    assert [bool(await check.objection(operation)) for _ in range(3)] == [False, False, True]
+    assert [bool(await check.may_erase(Mock(operation=operation))) for _ in range(3)] == [True, True, False]
     assert parts.store.read(operations.active)[0].paused
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 from package.web.page_lab import Page, active, end, host_in, html
+from provd.domain.cluster.old_system import OldSystem
 from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import Reason
 from provd.domain.lifecycle import State
@@ -32,7 +33,7 @@ def test_the_label_of_a_repair_hides_no_larger_change(steps, label):
 @pytest.mark.parametrize("refusal", ["", "provd cannot log in"])
 async def test_a_host_whose_old_system_is_back_has_one_button_that_marks_it(parts, monkeypatch, refusal):
     host = await host_in(parts, State.FAILED)
-    record = WayBack(operation_id=1, node="pve1", is_back=True)
+    record = WayBack(operation_id=1, node="pve1", state=OldSystem.BACK)
     await parts.store.write(lambda db: way_back.put(db, host.id, record))
     monkeypatch.setattr(unfinished_steps, "why_no_repair", lambda *_: refusal)
     page = Page(await html(parts, "/hosts/1"))
