@@ -4,6 +4,7 @@ from collections.abc import Mapping
 
 from provd.baremetal.boot_steps import NEW_SYSTEM_STEPS
 from provd.baremetal.progress.failures import RETRY
+from provd.cluster.leave.leave import ClusterLeave
 from provd.domain.operations import Kind
 from provd.operations.context import Context
 from provd.operations.definition import Definition
@@ -69,4 +70,5 @@ REGISTRY = Registry(
     retry_advice=lambda context: [RETRY] if can_retry(context) else [],
     before_resume=_before_resume,
     before_cancel=_before_cancel,
+    has_node=lambda context: context.services[ClusterLeave].is_listed(context),
 )

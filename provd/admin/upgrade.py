@@ -6,7 +6,7 @@ cannot be converted stays as it is, raises an alert, and is tried again.
 
 import json
 import logging
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterable
 from functools import partial
 from importlib import import_module
 
@@ -99,8 +99,8 @@ class Conversions:
                 raise ContentDamaged("its new copy differs from the old one")
             await files.store.write(partial(config_backup.set_tree, config_backup_id=backup.id, tree=tree))
 
-    def _entries(self, backup: ConfigBackup) -> Iterator[tuple[str, Entry]]:
-        """Yield what a backup has, also if that is one tar.gz file, as up to 0.4. Blocks."""
+    def _entries(self, backup: ConfigBackup) -> Iterable[tuple[str, Entry]]:
+        """Return what a backup has, also if that is one tar.gz file, as up to 0.4. Blocks."""
         files = self.backup_files
         if backup.tree is not None:
             return files.entries_of_tree(backup.tree)

@@ -10,6 +10,7 @@ import trio
 from attrs import frozen
 
 from provd.cluster.connect.address import read_fingerprint
+from provd.cluster.final_backup.hold import forget_outdated
 from provd.cluster.health import Access, health_checks, problems_to_log
 from provd.config.provisioning import SshSection
 from provd.domain.activity import Event, Level, NewActivity
@@ -215,7 +216,7 @@ class ClusterMonitor:
             if guests is not None and self._app_state.store.read(guest_orders.counts):
                 await self._app_state.change(lambda change: guest_orders.drop_settled(change.db, guests, at))
             if guests is not None and self._app_state.store.read(final_backup.vmids):
-                await self._app_state.change(lambda change: final_backup.forget_outdated(change.db, guests))
+                await self._app_state.change(lambda change: forget_outdated(change.db, guests))
         return report
 
     async def examine(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterReport:

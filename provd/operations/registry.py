@@ -22,6 +22,8 @@ class Registry:
     """Compares a paused operation with the cluster. Raises `Conflict` if it must not go on."""
     before_cancel: Callable[[Context], Awaitable[None]]
     """Records the changes that a paused operation has made without knowing it, before it is cancelled."""
+    has_node: Callable[[Context], Awaitable[bool]]
+    """Whether the cluster still has the host's node with its old system. Raises `ClusterFailed`."""
 
     @property
     def restoring_steps(self) -> frozenset[str]:

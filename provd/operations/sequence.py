@@ -7,19 +7,17 @@ restart of provd exactly one step runs again.
 from collections.abc import Sequence
 from functools import partial
 
-import trio
 from attrs import evolve, frozen
 
-from provd.domain.activity import Event, Level
-from provd.domain.errors import Incomplete, Reason, StoreUnavailable
+from provd.domain.errors import Incomplete, Reason
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind, Operation, OperationOptions, Outcome
 from provd.domain.steps import Idle, StepRow
+from provd.operations import holds, undo
 from provd.operations.context import Context, Services
 from provd.operations.copy_first import copy_first
 from provd.operations.registry import Registry
-from provd.operations.runner import explain
-from provd.operations.step import Situation, Step, Undo
+from provd.operations.step import Situation, Step
 from provd.operations.unfinished import (
     failure_message,
     mark_steps_unfinished,
@@ -33,7 +31,6 @@ from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
 
 NOT_ALL_STEPS = "these steps did not succeed"
-NOTHING_UNDONE = "provd is outdated or locked out, so it undoes nothing on the host or in the cluster."
 
 
 @frozen(eq=False)
@@ -64,9 +61,9 @@ class Sequencer:
         """Return the sentences for the cancel dialog: what would be undone now, and what would stay."""
         context = self.services.context(operation)
         started = self._to_undo(operation)
-        skipped = [step for step in started if _is_forbidden(context, step)]
-        effects = [effect for step in started if step not in skipped for effect in step.on_cancel(context)]
-        return [*_left_by(context, skipped), *effects]
+        skipped = [step for step in started if undo.is_forbidden(context, step)]
+        effects = [text for step in started if step not in skipped for text in undo.effects(context, step)]
+        return [*undo.left_by(context, skipped), *filter(None, effects)]
 
     async def run(self, operation: Operation) -> Reason | None:
         """Run the operation's remaining steps. Return a reason if some were incomplete or warn, or else None.
@@ -104,11 +101,11 @@ class Sequencer:
         if context.was_paused:
             await context.app_state.authority.check_after_pause()
         for step in self._to_undo(operation):
-            if _is_forbidden(context, step):
+            if undo.is_forbidden(context, step):
                 skipped.append(step)
-            elif step.undo is not None and (problem := await _undo(context, step, step.undo)):
-                left.append(problem)
-        left += _left_by(context, skipped)
+            else:
+                left += await undo.undo(context, step)
+        left += undo.left_by(context, skipped)
         unfinished = context.store.read(lambda db: unfinished_steps.of(db, context.host_id))
         named = context.store.read(lambda db: _step_in_cause(db, operation, outcome))
         if self.registry.kinds[operation.kind].names_unfinished_steps:
@@ -220,7 +217,7 @@ class Sequencer:
 
     def _situation(self, db: Db, host: Host, options: OperationOptions) -> Situation:
         """Read the facts about the host that decide which steps an operation needs."""
-        unfinished = unfinished_steps.steps(db, host.id)
+        unfinished = options.steps_to_finish(unfinished_steps.steps(db, host.id))
         installation = steps.last_planned(db, host.id, *self.registry.installing_steps)
         pinned = config_backup.pinned(db, host.id)
         return Situation(
@@ -228,7 +225,8 @@ class Sequencer:
             joins=self.services.access.joins(host, db),
             pinned=pinned is not None,
             continues_revival=pinned is not None and pinned.facts.revival is not None,
-            unfinished=options.steps_to_finish(unfinished),
+            unfinished=unfinished,
+            has_other_holds=any(held.step in unfinished for held in holds.without_step(db, host.id)),
             done=steps.done_since(db, host.id, *self.registry.installing_steps),
             has_failed_early=way_back.has_failed_early(db, host),
             planned=frozenset(row.name for row in (steps.of(db, installation) if installation else ())),
@@ -256,42 +254,6 @@ def _finish(
     if step.commits is not None:
         operations.decide(db, operation, Outcome.DONE, step.commits)
         departures.release_lock(db, operation.id)
-
-
-def _is_forbidden(context: Context, step: Step) -> bool:
-    """Whether the step's undo must be skipped: it changes machines, and provd is outdated or locked out."""
-    return step.undo is not None and not step.undo.is_harmless and bool(context.app_state.authority.refusal)
-
-
-def _left_by(context: Context, skipped: Sequence[Step]) -> list[str]:
-    """Return the sentences about what stays because these steps may not be undone.
-
-    Empty if there are none.
-    """
-    left = [step.undo.if_skipped(context) for step in skipped if step.undo is not None]
-    return [NOTHING_UNDONE, *filter(None, left)] if skipped else []
-
-
-async def _undo(context: Context, step: Step, undo: Undo) -> str | None:
-    """Run the undo of one step within its time limit. Return what is left, or else mark the step as undone.
-
-    An error is logged and returned as text, so that the other steps are still undone. Only `StoreUnavailable`
-    is raised.
-    """
-    try:
-        with trio.fail_after(undo.seconds):
-            left = await undo.do(context)
-    except StoreUnavailable:
-        raise
-    except Exception as exc:
-        cause = "no answer in time" if isinstance(exc, trio.TooSlowError) else explain(exc, context.operation)
-        left = f"“{step.title}” could not be undone: {cause}"
-        await context.report(Event.CLUSTER_UNDO, left, Level.WARNING)
-    if not left:
-        await context.app_state.change(
-            lambda change: steps.set_undone(change.db, context.operation.id, step.name)
-        )
-    return left
 
 
 def _step_in_cause(db: Db, operation: Operation, outcome: Outcome) -> str | None:

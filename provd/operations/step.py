@@ -20,6 +20,8 @@ class Situation:
     """Whether an earlier operation has pinned a configuration backup that is not restored yet."""
     unfinished: frozenset[str] = frozenset()
     """The names of the host's unfinished steps that this operation may take up."""
+    has_other_holds: bool = False
+    """Whether one of them lists holds of a kind that has no step of its own."""
     done: frozenset[str] = frozenset()
     """The steps that have succeeded since the host's last installation was planned."""
     has_failed_early: bool = False
@@ -37,7 +39,7 @@ class Situation:
 
 @frozen
 class Undo:
-    """How a step is undone after its operation has failed or was cancelled."""
+    """How a step is undone after its operation has failed or was cancelled, apart from its holds."""
 
     do: Callable[[Context], Awaitable[str | None]]
     """Checks what is still possible, and returns what it had to leave. It must be safe to repeat."""
@@ -72,6 +74,8 @@ class Step:
     undo: Undo | None = None
     on_cancel: Callable[[Context], Iterable[str]] = lambda _: ()
     """Returns the sentences for the cancel dialog: what is undone, and what stays."""
+    keeps_holds: Callable[[Context], str] = lambda _: ""
+    """Returns a sentence for the cancel dialog if it is not safe to release the holds that it has taken."""
     keeps_login: bool = False
     """Whether `context.run` uses a kept SSH login, also that of the step before.
 

@@ -9,6 +9,7 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
 from provd.domain.operations import UnfinishedStep
 from provd.domain.steps import StepRow
+from provd.operations import holds
 from provd.operations.registry import Registry
 from provd.store import hosts, operations, steps, unfinished_steps
 from provd.store.cluster import maintenance, way_back
@@ -84,9 +85,9 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
             f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(messages) or 'none'}"
         )
     record = way_back.of(change.db, host_id)
-    if step == unfinished_steps.RELEASE_GUESTS:
+    if any(held.step == step and not held.kind.can_dismiss for held in holds.of_host(change.db, host_id)):
         raise Conflict(
-            f"provd has not seen the hold on the guests of {host.hostname} gone.",
+            f"provd has not seen that its change on {host.hostname} is undone.",
             advice=[messages[step], "If provd no longer manages it, remove the host."],
         )
     is_disabled = record is not None and (record.state is OldSystem.DISABLED or record.state.is_halfway)

@@ -10,7 +10,6 @@ from provd.admin.self_backup.alerts import backup_alerts
 from provd.baremetal.pxe.dhcp import reservation
 from provd.baremetal.pxe.stalled_loaders import check_local_boot
 from provd.domain.checks import Check, Result, warning
-from provd.domain.cluster.way_back import hold_message
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
@@ -24,6 +23,7 @@ from provd.monitoring.health.guests_without_ha import of_guests_without_ha
 from provd.monitoring.health.overdue import of_background_jobs, of_maintenance, of_operations
 from provd.monitoring.health.qdevice import of_qdevice
 from provd.monitoring.infrastructure_guests.alerts import own_backup_alerts
+from provd.operations import holds
 from provd.parts import Parts
 from provd.provisioning.rebuild.steps.join import MARK_AS_READY, cannot_be_added_again, has_joined
 from provd.recovery.failback.alerts import of_rescued
@@ -179,14 +179,8 @@ def _what_is_left(db: Db, host: Host) -> str:
             f"provd has paused the replication of these guests, so that it overwrites no newer data: {names}."
         )
     return " ".join(
-        [f"An operation has left unfinished steps on {host.hostname}.", *_guests_at_risk(db, host)]
+        [f"An operation has left unfinished steps on {host.hostname}.", *holds.messages(db, host.id)]
     )
-
-
-def _guests_at_risk(db: Db, host: Host) -> list[str]:
-    """Return the messages of the unfinished steps that would leave guests off after the next failure."""
-    names = (unfinished_steps.RETURN_OLD_SYSTEM, unfinished_steps.RELEASE_GUESTS, unfinished_steps.ARM_HA)
-    return [entry.message for entry in unfinished_steps.of(db, host.id) if entry.step in names]
 
 
 def _of_rescued(parts: Parts) -> list[Finding]:
@@ -261,8 +255,8 @@ def _failed(db: Db, host: Host) -> Alert:
             message = f"{message} {_what_is_left(db, host)}"
             is_missed = True
         action = host_action(host, f"{repair_label(unfinished)}…", "repair", "#leftovers")
-    elif kind is not Kind.REPLACE and (record := way_back.of(db, host.id)) is not None:
-        message = f"{message} {record.message}"
+    elif kind is not Kind.REPLACE and way_back.of(db, host.id) is not None:
+        pass  # Its hold says what happens next.
     elif kind is Kind.REPLACE and host.retry_until is None:
         message = f"{host.hostname} is not back: its replacement did not finish."
         action = host_action(host, "Replace…", "recover", "#replace", "Its page says why.")
@@ -274,8 +268,8 @@ def _failed(db: Db, host: Host) -> Alert:
     elif damage := _DAMAGE.get(activity.state_before_failure(db, host.id)):
         message = f"{message} {damage}"
         action = _after_answer_file(db, host)
-    if unfinished_steps.RELEASE_GUESTS in unfinished_steps.steps(db, host.id):
-        message = f"{message} {hold_message(host.hostname)}"
+    if not is_back and (held := holds.messages(db, host.id)):
+        message = " ".join([message, *held])
         is_missed = True
     return Alert(
         name="failed",

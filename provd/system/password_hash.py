@@ -10,6 +10,6 @@ def hash_password(password: Secret) -> Secret:
 
     It takes a noticeable time: call it in a thread.
     """
-    from passlib.hash import sha512_crypt
+    from passlib.hash import sha512_crypt  # type: ignore[import-untyped]
 
     return Secret(sha512_crypt.using(rounds=ROUNDS).hash(password.reveal()))

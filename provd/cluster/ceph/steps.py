@@ -1,9 +1,8 @@
 """Stops the Ceph services of a node before it leaves, and brings them back afterwards."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from functools import partial
 
-from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.ok_to_stop.gate import Gate
 from provd.cluster.ok_to_stop.unavailable import earlier_ceph_operation
 from provd.domain.activity import Event
@@ -15,9 +14,8 @@ from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.profile.apply import HostProfiles, run_profile_steps
 from provd.host_os.profile.steps import ceph_step
 from provd.operations.context import Context
-from provd.operations.step import Step, Undo
-
-NOOUT_IS_SET = "Ceph has `noout` set for it, and does not replace its data."
+from provd.operations.holds import HoldKind, Holds
+from provd.operations.step import Step
 
 
 async def _services(context: Context) -> CephServices:
@@ -35,7 +33,7 @@ async def _services(context: Context) -> CephServices:
 async def _stop(context: Context) -> str:
     """Wait until Ceph can do without the node, then set `noout` and remove its monitor, manager and MDS.
 
-    The OSDs stay on their disks. Both changes are recorded as unfinished steps first.
+    The OSDs stay on their disks. Both changes are recorded as holds first.
     """
     node = context.node
     services = await _services(context)
@@ -43,8 +41,8 @@ async def _stop(context: Context) -> str:
     async with context.services.admin.open_node(node) as session:
         if osds and not services.release:
             raise ProfileFailed(f"{node} has OSDs, but did not report its Ceph services")
-        await context.mark_unfinished(START_CEPH.name, "Its Ceph services are stopped.")
-        await context.mark_unfinished(END_NOOUT.name, NOOUT_IS_SET)
+        await CEPH_STOPPED.take(context, {node: ""})
+        await NOOUT.take(context, {node: ""})
         await ceph.stop_ceph(session.run, osds)
     await context.report(Event.PROFILE_APPLIED, f"Ceph runs without {node} and does not move its data")
     return "its OSDs stay on their disks"
@@ -70,46 +68,16 @@ async def _end_noout(context: Context) -> None:
     )
 
 
-async def _undo_stop(context: Context) -> str | None:
-    """Clear `noout`, and create the node's Ceph daemons again if it still has its old system.
-
-    Returns the error if `noout` could not be cleared.
-    """
-    error = None
-    try:
-        await _end_noout(context)
-        await context.resolve(END_NOOUT.name)
-    except Incomplete as exc:
-        error = str(exc)
-    if not _can_restart(context) or context.awaits_old_system:
-        return error
+async def _create_daemons(context: Context, _: Holds) -> None:
+    """Create the Ceph daemons of the node's old system again."""
     if daemons := (await _services(context)).daemons:
         async with context.services.admin.open_node(context.node) as session:
             await ceph.create_daemons(session.run, daemons)
         message = f"{context.node} has its Ceph services again: {', '.join(daemons)}"
         await context.report(Event.CLUSTER_UNDO, message)
-    # The OSDs of a half-restored system did not run before this operation either.
     backup = context.config_backup
-    was_whole = backup is not None and backup.operation_id == context.operation.id
-    if was_whole and await context.services[ClusterLeave].is_listed(context):
-        await context.resolve(START_CEPH.name)
-    return error
-
-
-def _can_restart(context: Context) -> bool:
-    """Whether provd has stopped the node's Ceph services, and the node has neither left nor been erased."""
-    return context.has_unfinished(START_CEPH.name) and not context.has_lost_old_system
-
-
-def _on_cancel(context: Context) -> Iterator[str]:
-    """Yield sentences that tell the owner what a cancellation does about `noout` and the Ceph daemons."""
-    if context.has_unfinished(END_NOOUT.name):
-        yield (
-            f"provd clears `noout` for {context.node}. If its OSDs do not come back, Ceph copies their data "
-            "to other OSDs."
-        )
-    if _can_restart(context):
-        yield f"provd creates the Ceph monitor and manager of {context.node} again."
+    if backup is None or backup.operation_id != context.operation.id:
+        raise Incomplete  # The OSDs of a half-restored system did not run before this operation either.
 
 
 async def _start(context: Context) -> str:
@@ -145,21 +113,44 @@ async def _wait(context: Context) -> str:
     return health
 
 
+NOOUT = HoldKind(
+    name="noout",
+    describe=lambda *_: "Ceph has `noout` set for it, and does not replace its data.",
+    command=lambda _, held: f"To clear Ceph's flag, run `ceph osd unset-group noout {held.node}`",
+    release=lambda context, _: _end_noout(context),
+    step="end_noout",
+    on_cancel=lambda _, held: (
+        f"provd clears `noout` for {held.node}. If its OSDs do not come back, Ceph copies their data "
+        "to other OSDs."
+    ),
+    order=20,
+)
+CEPH_STOPPED = HoldKind(
+    name="ceph_stopped",
+    describe=lambda *_: "Its Ceph services are stopped.",
+    command=lambda _, held: (
+        f"If {held.node} had a Ceph monitor, manager or metadata server, create it there again with "
+        "`pveceph mon create`, `pveceph mgr create` or `pveceph mds create`"
+    ),
+    release=_create_daemons,
+    step="start_ceph",
+    needs_node=True,
+    on_cancel=lambda _, held: f"provd creates the Ceph monitor and manager of {held.node} again.",
+    order=30,
+)
 STOP_CEPH = Step(
     name="stop_ceph",
     title="Stop its Ceph services",
     do=_stop,
     is_irreversible=True,
     when=lambda situation: situation.options.safeguards.ceph,
-    undo=Undo(_undo_stop, 30),
-    on_cancel=_on_cancel,
 )
 START_CEPH = Step(
-    name="start_ceph",
+    name=CEPH_STOPPED.step,
     title="Start its Ceph services",
     do=_start,
     when=lambda situation: (
-        situation.joins and (situation.options.safeguards.ceph or "start_ceph" in situation.unfinished)
+        situation.joins and (situation.options.safeguards.ceph or CEPH_STOPPED.step in situation.unfinished)
     ),
     restores=True,
 )
@@ -171,4 +162,4 @@ WAIT_FOR_CEPH = Step(
         START_CEPH.when(situation) or (situation.joins and "wait_for_ceph" in situation.unfinished)
     ),
 )
-END_NOOUT = Step(name="end_noout", title="Clear noout in Ceph", do=_end_noout)
+END_NOOUT = Step(name=NOOUT.step, title="Clear noout in Ceph", do=_end_noout)

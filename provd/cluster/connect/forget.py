@@ -1,9 +1,9 @@
 """Removes what provd has stored about a cluster that it no longer manages."""
 
+from provd.cluster.guests import temporary_options
 from provd.cluster.old_volumes.undo_advice import by_hand
 from provd.cluster.undo_advice import commands_by_hand
 from provd.domain.errors import Conflict
-from provd.domain.text.wording import capitalized, listed
 from provd.domain.updates.schedule import RunResult
 from provd.store import hosts, operations
 from provd.store.admin import accounts
@@ -13,10 +13,9 @@ from provd.store.cluster import (
     node_machines,
     nodes,
     paused_replication,
-    temporary_options,
 )
 from provd.store.database import Db
-from provd.store.guests import infrastructure_guests, known_guests
+from provd.store.guests import infrastructure_guests
 from provd.store.host_changes import Change
 from provd.store.recovery import forecast
 from provd.store.updates import rollouts, schedule
@@ -47,16 +46,12 @@ def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
     imported_nodes.replace_all(change.db, ())
     infrastructure_guests.forget(change.db)
     forecast.forget(change.db)
-    for vmid in temporary_options.by_guest(change.db):  # The next cluster has other guests with these IDs.
-        temporary_options.forget(change.db, vmid)
+    temporary_options.forget(change.db)  # The next cluster has other guests with these IDs.
 
 
 def not_undone(db: Db) -> list[str]:
     """Return a sentence for each temporary change that provd can no longer undo without the cluster."""
     sentences = [text for paused in paused_replication.by_guest(db).values() for text in by_hand(paused)]
-    for vmid, options in temporary_options.by_guest(db).items():
-        guest = capitalized(known_guests.label(db, vmid))
-        sentences.append(f"{guest} may still have {listed(list(map(str, options)))}. Undo that there")
     for host in hosts.everyone(db):
         sentences += commands_by_hand(db, host)
     return sentences

@@ -12,6 +12,7 @@ from contextlib import suppress
 import trio
 from attrs import evolve
 
+from provd.cluster.drain.away import forget_guest, put_guest
 from provd.cluster.drain.placement import MigrationMode, Placement, Refusals, plan_return
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Guest
@@ -23,8 +24,9 @@ from provd.domain.text.wording import duration
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands import leave
 from provd.proxmox.context import OperationContext
-from provd.store import hosts, unfinished_steps
+from provd.store import hosts
 from provd.store.database import Db
+from provd.store.guests import guests_away
 from provd.system.polling import Pauses
 from provd.system.ssh.ssh_client import AuthRefused
 
@@ -128,7 +130,7 @@ class GuestMigration:
 
         Raises `Incomplete` at the end if a guest could not move back.
         """
-        moved = context.store.read(lambda db: unfinished_steps.guests(db, context.host_id))
+        moved = context.store.read(lambda db: guests_away.of(db, context.host_id))
         if not moved:
             return
         try:
@@ -138,7 +140,7 @@ class GuestMigration:
         failures = []
         for guest in (guest for guest in everything if guest.vmid in moved):
             try:
-                await self._return_guest(context, guest, objection, may_restart=moved[guest.vmid])
+                await self._return_guest(context, guest, objection, may_restart=moved[guest.vmid].may_restart)
                 await _forget(context, guest)
             except (ClusterFailed, DeadlinePassed) as exc:
                 await context.report(Event.GUEST_STAYS, exc.reason.cause, Level.WARNING)
@@ -368,19 +370,18 @@ def _record(db: Db, context: OperationContext, guest: Guest, node: str, may_rest
 
     A guest has one home. One that was only moved to this node temporarily still belongs to its first host.
     """
-    home = unfinished_steps.home_of(db, guest.vmid) or context.host_id
+    home = guests_away.home_of(db, guest.vmid) or context.host_id
     if node.lower() == hosts.get(db, home).hostname:
-        unfinished_steps.forget_guest(db, home, guest.vmid)
+        forget_guest(db, home, guest.vmid)
     else:
-        may_restart = may_restart or unfinished_steps.guests(db, home).get(guest.vmid, False)
-        unfinished_steps.put_guest(db, home, guest.vmid, node, may_restart=may_restart)
+        earlier = guests_away.of(db, home).get(guest.vmid)
+        may_restart = may_restart or (earlier is not None and earlier.may_restart)
+        put_guest(db, home, guest.vmid, node, may_restart=may_restart)
 
 
 async def _forget(context: OperationContext, guest: Guest) -> None:
     """Delete the record that the guest has to return to the operation's host."""
-    await context.app_state.change(
-        lambda change: unfinished_steps.forget_guest(change.db, context.host_id, guest.vmid)
-    )
+    await context.app_state.change(lambda change: forget_guest(change.db, context.host_id, guest.vmid))
 
 
 def errors_in(output: str) -> str:

@@ -3,8 +3,7 @@
 HA would stop its services hard after a while, or try to migrate them for ever. So it ignores them meanwhile.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Mapping, Sequence
 from functools import partial
 
 import trio
@@ -13,38 +12,29 @@ from attrs import evolve
 from provd.cluster.drain import steps
 from provd.cluster.drain.restart import restart_of
 from provd.cluster.guests import autostart
+from provd.cluster.guests.autostart import hold_only, start_command
 from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event
+from provd.domain.cluster.cluster import HaService
 from provd.domain.errors import ClusterFailed, Incomplete
 from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
-from provd.operations.step import Step, Undo
+from provd.operations.holds import HoldKind, Holds
+from provd.operations.step import Step
 from provd.proxmox.commands.leave import ignore_command, manage_command
 from provd.store import unfinished_steps
+from provd.store.cluster import way_back
+from provd.store.database import Db
 from provd.store.guests import known_guests
 from provd.system.polling import Pauses
 
 POLL_SECONDS = 2.0
 
 
-def _unfinished_guests(context: Context, step: Step) -> Sequence[str]:
-    """Return the guest IDs or HA services that this unfinished step of the host still has to handle."""
-    return context.store.read(lambda db: unfinished_steps.unfinished_guests(db, context.host_id, step.name))
-
-
 def unfinished_starts(context: Context) -> frozenset[int]:
     """Return the IDs of the host's guests that provd has shut down and still has to start again."""
-    return frozenset(map(int, _unfinished_guests(context, START_AGAIN)))
-
-
-async def _mark_only_unfinished(context: Context, vmids: frozenset[int]) -> None:
-    """Store `vmids` as the only guests that still have to be started. Without any, that step is resolved."""
-    await context.app_state.change(
-        lambda change: unfinished_steps.mark_only_unfinished(
-            change.db, context.host_id, START_AGAIN.name, vmids
-        )
-    )
+    return frozenset(map(int, STOPPED.of(context)))
 
 
 async def _left_off(context: Context) -> frozenset[int]:
@@ -58,7 +48,7 @@ async def _left_off(context: Context) -> frozenset[int]:
 
 async def mark_start_unfinished(context: Context, vmids: frozenset[int]) -> frozenset[int]:
     """Store that these guests, and those that an earlier attempt left off, have to be started. Return all."""
-    await _mark_only_unfinished(context, pending := vmids | await _left_off(context))
+    await hold_only(STOPPED, context, pending := vmids | await _left_off(context))
     return pending
 
 
@@ -67,22 +57,17 @@ async def _leave_ha(context: Context) -> str:
     staying = {guest.vmid for guest in await context.services[Gate].guests_to_shut_down(context)}
     services = await context.services.admin.services_on(context.node, None)
     return await take_from_ha(
-        context, [service.sid for service in services if service.vmid in staying and not service.stays]
+        context, [service for service in services if service.vmid in staying and not service.stays]
     )
 
 
-async def take_from_ha(context: Context, sids: Sequence[str]) -> str:
+async def take_from_ha(context: Context, services: Sequence[HaService]) -> str:
     """Make HA ignore these services and those of earlier attempts, and return their labels.
 
     They are first recorded, so that a later step returns them to HA.
     """
-    if sids:
-        await context.app_state.change(
-            lambda change: unfinished_steps.mark_guests_unfinished(
-                change.db, context.host_id, RETURN_TO_HA.name, sids
-            )
-        )
-    for sid in (pending := _unfinished_guests(context, RETURN_TO_HA)):
+    await HA_IGNORED.take(context, {one.sid: "stopped" if one.stays else "started" for one in services})
+    for sid in (pending := HA_IGNORED.of(context)):
         await context.services.admin.run(ignore_command(sid))
     return ", ".join(pending) or Idle("HA manages none of them")
 
@@ -103,7 +88,7 @@ async def _return_to_ha(context: Context) -> str:
     They are set to started if they run or should run. Raises `Incomplete` if the node or its guests are not
     ready for that.
     """
-    if not (sids := _unfinished_guests(context, RETURN_TO_HA)):
+    if not (sids := HA_IGNORED.of(context)):
         return Idle("there are none")
     try:
         must_end_maintenance = context.has_unfinished(steps.END_MAINTENANCE.name)
@@ -123,21 +108,16 @@ async def _return_to_ha(context: Context) -> str:
     return ", ".join(sids)
 
 
-async def _undo_leave(context: Context) -> None:
+async def _release_ha(context: Context, _: Holds) -> None:
     """Return the ignored services to HA, unless the node is in maintenance or its guests are not back."""
-    is_early = context.has_unfinished(steps.END_MAINTENANCE.name) or context.has_unfinished(
-        unfinished_steps.BRING_BACK
-    )
-    if context.has_unfinished(RETURN_TO_HA.name) and not is_early:
-        with suppress(Incomplete):  # The unfinished step stays.
-            await _return_to_ha(context)
-            await context.resolve(RETURN_TO_HA.name)
+    if any(map(context.has_unfinished, (steps.END_MAINTENANCE.name, unfinished_steps.BRING_BACK))):
+        raise Incomplete
+    await _return_to_ha(context)
 
 
-def _leave_on_cancel(context: Context) -> Iterator[str]:
-    """Yield the sentence that tells the owner which services HA manages again after a cancellation."""
-    if sids := ", ".join(_unfinished_guests(context, RETURN_TO_HA)):
-        yield f"HA manages {sids} again once the maintenance of {context.node} has ended."
+def _manage_command(_: Db, held: Holds) -> str:
+    commands = (f"ha-manager set {sid} --state {state}" for sid, state in held.originals.items())
+    return f"Then give its guests back to HA with `{' && '.join(commands)}`"
 
 
 async def _start_again(context: Context) -> str:
@@ -184,18 +164,38 @@ async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
         patient = evolve(restart, run=partial(context.ask, seconds=autostart.START_SECONDS))
         errors = await patient.start_guests(off)
         off -= await restart.running_guests()
-    await _mark_only_unfinished(context, off)
+    await hold_only(STOPPED, context, off)
     labels = {guest.vmid: guest.label for guest in listed}
     return [f"{labels[vmid]} did not start: {errors.get(vmid, 'see its task log')}" for vmid in sorted(off)]
 
 
-LEAVE_HA = Step(
-    name="leave_ha",
-    title="Take the guests that cannot migrate from HA",
-    do=_leave_ha,
-    undo=Undo(_undo_leave, 40),
-    on_cancel=_leave_on_cancel,
+HA_IGNORED = HoldKind(
+    name=way_back.IGNORED,
+    describe=lambda _, held: f"HA ignores these services: {held.subjects}.",
+    command=_manage_command,
+    release=_release_ha,
+    step=unfinished_steps.RETURN_TO_HA,
+    seconds=40,
+    needs_node=True,
+    on_cancel=lambda _, held: (
+        f"HA manages {held.subjects} again once the maintenance of {held.node} has ended."
+    ),
+    order=80,
+    takes_from_ha=True,
 )
+STOPPED = HoldKind(
+    name=way_back.STOPPED,
+    describe=lambda db, held: (
+        f"These guests were shut down for its reboot: {known_guests.labels(db, map(int, held.originals))}."
+    ),
+    command=lambda _, held: start_command(held.node, held.originals),
+    release=None,
+    step=unfinished_steps.START_AGAIN,
+    needs_node=True,
+    on_cancel=lambda _, held: f"{held.node} goes on to shut its guests down, and then starts them again.",
+    order=60,
+)
+LEAVE_HA = Step(name="leave_ha", title="Take the guests that cannot migrate from HA", do=_leave_ha)
 START_AGAIN = Step(
     name=unfinished_steps.START_AGAIN, title="Start the guests that were shut down", do=_start_again
 )

@@ -1,6 +1,5 @@
 """The steps that put a node into maintenance and migrate its guests away, and that reverse both."""
 
-from collections.abc import Iterator
 from functools import partial
 
 from attrs import evolve
@@ -15,8 +14,10 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed
 from provd.domain.operations import Guests
 from provd.operations.context import Context
-from provd.operations.step import Situation, Step, Undo
+from provd.operations.holds import HoldKind, Holds
+from provd.operations.step import Situation, Step
 from provd.store import unfinished_steps
+from provd.store.database import Db
 
 
 def _drains(situation: Situation) -> bool:
@@ -37,13 +38,8 @@ async def _start_maintenance(context: Context) -> None:
     """
     await context.services[Gate].wait_for_tasks(context)
     await context.services[Gate].require_safe_drain(context)
-    if not context.has_unfinished(END_MAINTENANCE.name):
-        services = await context.services.admin.services_on(context.node, context.password)
-        moving = ", ".join(service.sid for service in services if not service.stays)
-        effect = f", so HA keeps {moving} on other nodes" if moving else ""
-        await context.mark_unfinished(
-            END_MAINTENANCE.name, f"The node is in {'HA ' if moving else ''}maintenance{effect}."
-        )
+    services = await context.services.admin.services_on(context.node, context.password)
+    await MAINTENANCE.take(context, {context.node: ", ".join(one.sid for one in services if not one.stays)})
     await context.services[ClusterLeave].drain(context)
 
 
@@ -130,23 +126,10 @@ async def _end_maintenance_and_wait(context: Context) -> str:
     return message
 
 
-async def _undo_maintenance(context: Context) -> None:
-    """End the maintenance that provd has started, unless the node has left the cluster.
-
-    HA accepts no command for a node that has left.
-    """
-    has_started = context.has_unfinished(END_MAINTENANCE.name)
-    if has_started and await context.services[ClusterLeave].is_listed(context):
-        await _end_maintenance(context)
-        await context.resolve(END_MAINTENANCE.name)
-
-
-def _maintenance_on_cancel(context: Context) -> Iterator[str]:
-    """Yield the sentence that tells the owner whether a cancellation ends the HA maintenance."""
-    if context.has_lost_old_system:
-        yield f"{context.node} stays in HA maintenance, and its services stay on other nodes."
-    else:
-        yield f"provd ends the HA maintenance of {context.node}: HA may migrate services back to it."
+def _describe_maintenance(_: Db, held: Holds) -> str:
+    if services := "".join(held.originals.values()):
+        return f"The node is in HA maintenance, so HA keeps {services} on other nodes."
+    return "The node is in maintenance."
 
 
 async def _move(context: Context) -> None:
@@ -157,37 +140,41 @@ async def _move(context: Context) -> None:
     )
 
 
-def _guests_on_cancel(context: Context) -> Iterator[str]:
-    """Yield the sentence that tells the owner which guests stay on other nodes after a cancellation."""
-    if context.awaits_old_system:
-        return
-    for unfinished in context.store.read(lambda db: unfinished_steps.of(db, context.host_id)):
-        if unfinished.step == RETURN_GUESTS.name:
-            yield f"{unfinished.message} They stay there until you repair or rebuild {context.node}."
-
-
 async def _return(context: Context) -> None:
     await GuestMigration(context.services.admin).move_back(context, partial(_objection, context))
 
 
+MAINTENANCE = HoldKind(
+    name="maintenance",
+    describe=_describe_maintenance,
+    command=lambda _, held: (
+        f"If HA has {held.node} in maintenance, run "
+        f"`ha-manager crm-command node-maintenance disable {held.node}`"
+    ),
+    release=lambda context, _: _end_maintenance(context),
+    step="end_maintenance",
+    seconds=15,
+    needs_node=True,
+    on_cancel=lambda _, held: (
+        f"provd ends the HA maintenance of {held.node}: HA may migrate services back to it."
+    ),
+    order=40,
+)
+"""Its original value names the services that HA has run on the node."""
 START_MAINTENANCE = Step(
     name="start_maintenance",
     title="Start HA maintenance",
     do=_start_maintenance,
     when=_drains,
-    undo=Undo(_undo_maintenance, 15),
-    on_cancel=_maintenance_on_cancel,
 )
-MOVE_GUESTS = Step(
-    name="move_guests", title="Migrate its guests away", do=_move, when=_moves, on_cancel=_guests_on_cancel
-)
+MOVE_GUESTS = Step(name="move_guests", title="Migrate its guests away", do=_move, when=_moves)
 END_MAINTENANCE = Step(
-    name="end_maintenance",
+    name=MAINTENANCE.step,
     title="End HA maintenance",
     do=_end_maintenance_if_fit,
     keeps_login=True,
     when=lambda situation: (
-        situation.joins and (_drains(situation) or "end_maintenance" in situation.unfinished)
+        situation.joins and (_drains(situation) or MAINTENANCE.step in situation.unfinished)
     ),
 )
 END_MAINTENANCE_AND_WAIT = evolve(END_MAINTENANCE, do=_end_maintenance_and_wait)

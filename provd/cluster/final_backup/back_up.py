@@ -1,26 +1,25 @@
 """Shuts down the guests that stay on a node, backs them up, and verifies that before the node leaves."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from functools import partial
 from hashlib import sha256
 
 from attrs import evolve
 
 from provd.cluster.drain import shutdown
-from provd.cluster.final_backup import commands
+from provd.cluster.final_backup import commands, hold
 from provd.cluster.guests import temporary_options
 from provd.cluster.guests.recheck import run_on_node
 from provd.cluster.guests.stalls import reporting_stall
 from provd.cluster.guests.transfer_progress import BACKUP_PROBE
-from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event, Level
 from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
-from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan, backups_that_stay
+from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan
 from provd.domain.hosts import OperationId
 from provd.domain.text.wording import listed
 from provd.operations.context import Context
-from provd.operations.step import Situation, Step, Undo
+from provd.operations.step import Situation, Step
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guests import Run, StoredGuest
 from provd.proxmox.read.placement import resources
@@ -58,12 +57,12 @@ async def _take_from_ha(context: Context) -> str:
     """
     vmids = {guest.vmid for guest in _plan(context).guests or ()}
     services = await context.services.admin.services_on(context.node, None)
-    sids = [
-        service.sid
+    staying = [
+        service
         for service in services
         if service.vmid in vmids and service.state not in ("disabled", "ignored")
     ]
-    return await shutdown.take_from_ha(context, sids)
+    return await shutdown.take_from_ha(context, staying)
 
 
 async def _back_up_all(context: Context) -> str:
@@ -183,9 +182,7 @@ def _reader(context: Context) -> Run:
 
 
 async def _save(context: Context, backed_up_guest: BackedUpGuest) -> None:
-    await context.app_state.change(
-        lambda change: final_backup.put(change.db, context.host_id, backed_up_guest)
-    )
+    await context.app_state.change(lambda change: hold.put(change.db, context.host_id, backed_up_guest))
 
 
 async def _read_unchanged(context: Context, backed_up_guest: BackedUpGuest) -> StoredGuest:
@@ -253,42 +250,10 @@ def _abort_error(context: Context, backed_up_guest: BackedUpGuest, exc: Exceptio
     )
 
 
-async def _start_again(context: Context) -> str | None:
-    """Undo the final backups: end a running one, and start the guests that ran. Return the failures as text.
-
-    The node goes on with it if provd stops waiting. Once the node has left, this does nothing, and the
-    unfinished step stays.
-    """
-    guests = recorded(context)
-    if not guests or not await context.services[ClusterLeave].is_listed(context):
-        return None
-    failed = await commands.resume(context.run, guests.values(), starts=True)
-    back = {guest.vmid for guest in guests.values() if guest.ran or guest.since == context.run_name}
-    if note := backups_that_stay(guests[vmid] for vmid in sorted(back - failed.keys())):
-        await context.report(Event.CLUSTER_UNDO, note)
-    await context.app_state.change(
-        lambda change: final_backup.remove(change.db, context.host_id, back - failed.keys())
-    )
-    for vmid in sorted(guests.keys() - failed.keys()):
-        await temporary_options.undo(context.app_state, context.services.admin, vmid)
-    return "; ".join(f"{guests[vmid].label} did not start: {why}" for vmid, why in failed.items())
-
-
-def _on_cancel(context: Context) -> Iterator[str]:
-    """Yield the sentence that tells the owner whether a cancellation starts the guests again."""
-    if names := ", ".join(guest.label for guest in recorded(context).values()):
-        if context.has_lost_old_system:
-            yield f"These guests stay off until a retry, rebuild or replacement brings them back: {names}."
-        else:
-            yield f"provd ends a running backup, and starts these guests again if they ran: {names}."
-
-
 TAKE_FROM_HA = evolve(shutdown.LEAVE_HA, do=_take_from_ha, when=is_planned)
 BACK_UP_GUESTS = Step(
     name="back_up_guests",
     title="Shut down and back up the guests that stay",
     do=_back_up_all,
     when=is_planned,
-    undo=Undo(_start_again, 70),
-    on_cancel=_on_cancel,
 )

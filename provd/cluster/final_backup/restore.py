@@ -3,7 +3,7 @@
 from attrs import evolve
 
 from provd.cluster.drain import shutdown
-from provd.cluster.final_backup import commands
+from provd.cluster.final_backup import commands, hold
 from provd.cluster.final_backup.back_up import is_planned, recorded
 from provd.cluster.guests import restore_steps
 from provd.cluster.membership_lock import MembershipLock
@@ -15,7 +15,7 @@ from provd.domain.steps import Idle
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.store import unfinished_steps
-from provd.store.guests import final_backup, guest_orders, guest_progress
+from provd.store.guests import guest_orders, guest_progress
 from provd.store.host_changes import Change
 
 
@@ -45,7 +45,7 @@ async def _bring_back(context: Context) -> str:
 
     def settle(change: Change) -> None:
         """Delete the final backup records, except of failed restores, and the finished guest tasks."""
-        final_backup.remove(change.db, context.host_id, guests.keys() - (ordered - back))
+        hold.remove(change.db, context.host_id, guests.keys() - (ordered - back))
         for vmid in back:
             guest_orders.remove(change.db, context.host_id, vmid)
 

@@ -33,7 +33,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.operations.context import Context
 from provd.proxmox.read import guests
 from provd.proxmox.read.guests import StoredGuest
-from provd.store import unfinished_steps
+from provd.store import holds, unfinished_steps
 from provd.store.database import now
 from provd.store.guests import final_backup, guest_orders, guest_progress
 from provd.store.host_changes import Change
@@ -171,9 +171,8 @@ class GuestActions:
         """
         context = self.context
         service = observed.view.service(self.order.vmid)
-        taken = context.store.read(
-            lambda db: unfinished_steps.unfinished_guests(db, context.host_id, unfinished_steps.RETURN_TO_HA)
-        )
+        held = partial(holds.select, host_id=context.host_id, step=unfinished_steps.RETURN_TO_HA)
+        taken = {hold.subject for hold in context.store.read(held)}
         return None if service and service.state == "ignored" and service.sid in taken else service
 
     async def _observe(self) -> GuestObservation:

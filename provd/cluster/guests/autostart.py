@@ -3,7 +3,7 @@
 pve-guests.service has run before the join, when the node had no guests.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 import trio
 
@@ -18,12 +18,14 @@ from provd.domain.steps import Idle
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
+from provd.operations.holds import HoldKind, Holds
 from provd.operations.step import Step
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guests import StoredGuest, absent_command, needed_paths
 from provd.proxmox.ssh.shell import shell
 from provd.store import operations, unfinished_steps
-from provd.store.guests import final_backup
+from provd.store.guests import final_backup, known_guests
+from provd.store.host_changes import Change
 from provd.system.polling import Pauses
 
 POLL_SECONDS = 2.0
@@ -66,19 +68,25 @@ async def mark_start_unfinished(context: Context) -> None:
 async def _mark_unfinished(context: Context, vmids: Iterable[int]) -> None:
     """Record that exactly these guests still have to start. Without any, it changes nothing."""
     if pending := list(vmids):
-        await context.app_state.change(
-            lambda change: unfinished_steps.mark_only_unfinished(
-                change.db, context.host_id, START_GUESTS.name, pending
-            )
-        )
+        await hold_only(NOT_STARTED, context, pending)
 
 
-def _pending_vmids(context: Context) -> frozenset[int] | None:
-    """Return the IDs of the guests that still have to start, or None if provd has not listed them."""
-    vmids = context.store.read(
-        lambda db: unfinished_steps.unfinished_guests(db, context.host_id, START_GUESTS.name)
+async def hold_only(kind: HoldKind, context: Context, vmids: Iterable[int]) -> None:
+    """Replace the guests that have to start with these. Without any, their unfinished step is resolved."""
+
+    def write(change: Change) -> None:
+        unfinished_steps.resolve(change.db, context.host_id, kind.step)
+        kind.put(change.db, context.host_id, dict.fromkeys(map(str, vmids), "running"))
+
+    await context.app_state.change(write)
+
+
+def start_command(node: str, vmids: Collection[str]) -> str:
+    """Return the sentence with the command that starts these guests, or an empty text without any."""
+    start = f"pvesh create /nodes/{node}/startall --force 1 --vms {','.join(vmids)}"
+    return (
+        f"When {node} has quorum, and its guests have their disks, start them with `{start}`" if vmids else ""
     )
-    return frozenset(map(int, vmids)) or None
 
 
 async def _start(context: Context) -> str:
@@ -171,8 +179,10 @@ async def _guests_to_start(context: Context) -> Sequence[StoredGuest]:
 
     HA starts its own services. A guest that the unfinished step no longer lists may be off on purpose.
     """
-    pending = _pending_vmids(context)
-    guests = [guest for guest in await _starting_at_boot(context) if pending is None or guest.vmid in pending]
+    pending = NOT_STARTED.of(context)  # Empty if provd could not list them.
+    guests = [
+        guest for guest in await _starting_at_boot(context) if not pending or str(guest.vmid) in pending
+    ]
     if not guests:
         return []
     password = (await context.with_password()).password
@@ -222,13 +232,23 @@ async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Ma
         await pauses.wait()
 
 
-def _on_cancel(context: Context) -> Iterator[str]:
-    """Yield the warning that guests stay off if the operation is cancelled before they have started."""
-    if context.has_unfinished(START_GUESTS.name):
-        first = "mark it as ready and " if context.has_temporary_key else ""
-        yield f"Guests that have not started on {context.node} stay off until you {first}repair it."
+def _on_cancel(context: Context, held: Holds) -> str:
+    first = "mark it as ready and " if context.has_temporary_key else ""
+    return f"Guests that have not started on {held.node} stay off until you {first}repair it."
 
 
+NOT_STARTED = HoldKind(
+    name="not_started",
+    describe=lambda db, held: (
+        f"These guests still have to start: {known_guests.labels(db, map(int, held.originals))}."
+    ),
+    command=lambda _, held: start_command(held.node, held.originals),
+    release=None,
+    step=unfinished_steps.START_GUESTS,
+    needs_node=True,
+    on_cancel=_on_cancel,
+    order=60,
+)
 # It precedes the removal of the temporary key, because provd may have no other key for the host.
 START_GUESTS = Step(
     name=unfinished_steps.START_GUESTS,
@@ -236,5 +256,4 @@ START_GUESTS = Step(
     do=_start,
     when=lambda situation: situation.joins and (situation.is_node or situation.pinned),
     keeps_login=True,
-    on_cancel=_on_cancel,
 )

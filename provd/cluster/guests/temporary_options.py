@@ -1,6 +1,6 @@
 """Undoes the temporary options of a guest wherever it is, if the script that set them has not done so."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from datetime import timedelta
 
 import trio
@@ -12,15 +12,19 @@ from provd.domain.background_jobs import BackgroundJob
 from provd.domain.cluster.temporary_options import UNRECORDED, TemporaryOption
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
-from provd.domain.text.wording import listed
+from provd.domain.text.wording import capitalized, listed
+from provd.operations.holds import HoldKind, Holds
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.context import OperationContext
 from provd.proxmox.read import guests as guest_reader
+from provd.store import holds, operations, unfinished_steps
 from provd.store.background_jobs.deferrals import cluster_deferral
 from provd.store.background_jobs.registry import ScheduledJob
-from provd.store.cluster import temporary_options
+from provd.store.database import Db
 from provd.store.guests import known_guests
+from provd.store.holds import Hold
 from provd.store.host_changes import AppState
+from provd.store.json_columns import from_json, to_json
 
 UNDO_SECONDS = 60.0
 UNDO = BackgroundJob(
@@ -37,15 +41,35 @@ UNDO = BackgroundJob(
 
 async def record(context: OperationContext, vmid: int, options: Sequence[TemporaryOption]) -> None:
     """Record temporary options of a guest, so that they can be undone. Call it before they are set."""
-    if options:
-        await context.app_state.change(
-            lambda change: temporary_options.add(change.db, context.host_id, vmid, options)
-        )
+    originals = {f"{vmid} {option.key} {option.name}": to_json(option) for option in options}
+    await OPTION.take(context, originals, f"options_{vmid}")
+
+
+def _by_guest(db: Db) -> dict[int, list[Hold]]:
+    found: dict[int, list[Hold]] = {}
+    for hold in holds.select(db, kind=OPTION.name):
+        found.setdefault(_guest_of(hold), []).append(hold)
+    return found
+
+
+def _guest_of(hold: Hold) -> int:
+    return int(hold.subject.split()[0])
+
+
+def _options(rows: Iterable[Hold]) -> list[TemporaryOption]:
+    return [from_json(hold.original, TemporaryOption) for hold in rows]
+
+
+def forget(db: Db, vmid: int | None = None) -> None:
+    """Forget the temporary options of a guest, or of all."""
+    for hold in holds.select(db, kind=OPTION.name):
+        if vmid in (None, _guest_of(hold)):
+            unfinished_steps.resolve(db, hold.host_id, hold.step)
 
 
 async def undo(app_state: AppState, admin: ClusterAdmin, vmid: int) -> None:
     """Give the guest the owner's options again. Raises `ClusterFailed` and `SshFailed`."""
-    if not (options := app_state.store.read(temporary_options.by_guest).get(vmid)):
+    if not (options := _options(app_state.store.read(_by_guest).get(vmid, ()))):
         return
     with trio.move_on_after(UNDO_SECONDS) as waiting:
         if any(option.key == UNRECORDED for option in options):
@@ -58,7 +82,7 @@ async def undo(app_state: AppState, admin: ClusterAdmin, vmid: int) -> None:
     if waiting.cancelled_caught:
         label = app_state.store.read(lambda db: known_guests.label(db, vmid))
         raise ClusterFailed(f"no node has answered, so {label} may still have {options[0]}")
-    await app_state.change(lambda change: temporary_options.forget(change.db, vmid))
+    await app_state.change(lambda change: forget(change.db, vmid))
 
 
 async def _undo_in(
@@ -83,6 +107,30 @@ async def _undo_in(
     return lines
 
 
+def _is_in_use(db: Db, vmid: int) -> bool:
+    """Whether an operation runs on a host for which the guest has got its options."""
+    return any(operations.active_on(db, hold.host_id) for hold in _by_guest(db).get(vmid, ()))
+
+
+def _may_have(db: Db, held: Holds) -> str:
+    guest = capitalized(known_guests.label(db, _guest_of(held.rows[0])))
+    return f"{guest} may still have {listed(list(map(str, _options(held.rows))))}."
+
+
+OPTION: HoldKind = HoldKind(
+    name="option",
+    describe=lambda db, held: f"{_may_have(db, held)} provd undoes that as soon as it can change the guest.",
+    command=lambda db, held: (
+        f"{_may_have(db, held)} Undo that in /etc/pve/nodes/*/*/{_guest_of(held.rows[0])}.conf"
+    ),
+    release=lambda context, held: undo(context.app_state, context.services.admin, _guest_of(held.rows[0])),
+    seconds=UNDO_SECONDS + 5,
+    on_cancel=lambda context, held: context.store.read(lambda db: OPTION.describe(db, held)),
+    order=70,
+    can_dismiss=False,
+)
+
+
 def scheduled_job(app_state: AppState, admin: ClusterAdmin) -> ScheduledJob:
     """Return the background job for the options that an operation has left."""
 
@@ -91,10 +139,10 @@ def scheduled_job(app_state: AppState, admin: ClusterAdmin) -> ScheduledJob:
         await undo(app_state, admin, int(guest))
 
     def guests() -> list[str]:
-        return list(map(str, app_state.store.read_cached(temporary_options.by_guest)))
+        return list(map(str, app_state.store.read_cached(_by_guest)))
 
     def deferral(guest: str) -> str:
-        if app_state.store.read(lambda db: temporary_options.is_in_use(db, int(guest))):
+        if app_state.store.read(lambda db: _is_in_use(db, int(guest))):
             return "an operation runs on its node"
         return cluster_deferral(app_state.store, guest)
 

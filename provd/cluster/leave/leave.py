@@ -27,6 +27,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands import leave as leave_commands
 from provd.proxmox.context import OperationContext
+from provd.store import holds, unfinished_steps
 from provd.store.cluster import departures, way_back
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
@@ -321,5 +322,8 @@ async def _disable_services(context: OperationContext, session: Session, disarm:
 
 
 def _note_ignored(context: OperationContext, sid: str, change: Change) -> None:
-    if (record := way_back.of(change.db, context.host_id)) is not None and sid not in record.ignored:
-        way_back.update(change.db, context.host_id, ignored=(*record.ignored, sid))
+    """Record the hold on a discarded guest's service, unless its node leaves without a way back."""
+    if (record := way_back.of(change.db, context.host_id)) is not None:
+        step = unfinished_steps.RETURN_OLD_SYSTEM
+        holds.put(change.db, context.host_id, step, way_back.IGNORED, {sid: "started"})
+        way_back.put(change.db, context.host_id, record)  # Its message names the service.

@@ -27,10 +27,11 @@ from provd.proxmox.api.client import LoginRefused
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.context import OperationContext
 from provd.proxmox.read.cluster.survey import read_ha_maintenance
-from provd.store import steps, unfinished_steps
+from provd.store import steps
 from provd.store.baremetal import disk_selections, wipes
 from provd.store.cluster import safeguards
 from provd.store.database import Db
+from provd.store.guests import guests_away
 from provd.store.host_changes import Change
 from provd.store.updates import pending
 from provd.system.polling import Pauses
@@ -408,7 +409,7 @@ class Gate:
                 password=context.password is not None, token=True, ssh_key=self.reader.admin.key is not None
             ),
             away=before | read(away),
-            in_transit=read(unfinished_steps.guests_in_transit),
+            in_transit=read(guests_away.in_transit),
         )
         if facts.cluster_node is None:
             raise ClusterFailed(f"the cluster no longer lists {context.node}: cancel this, and start again")

@@ -19,7 +19,7 @@ from provd.cluster.rescued_guests import commands
 from provd.domain.cluster.cluster import HaService, ReplicationJob
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import Host
-from provd.domain.recovery.paused_replication import PausedJob, PausedReplication
+from provd.domain.recovery.paused_replication import PausedReplication
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands.leave import ignore_command
 from provd.proxmox.read import guests
@@ -230,18 +230,6 @@ class ReplicationGuard:
         with trio.move_on_after(UNDO_SECONDS), suppress(ClusterFailed, SshFailed):
             await self._undo_files.update(vmid, partial(self._any_node.run, view.online))
 
-    async def take_over(self, host: Host, guest: StoredGuest, job: PausedJob, former_node: str) -> None:
-        """Add a job that a return of 0.7.0 has removed to those that `resume` puts back."""
-        await self._adopt(guest.vmid)
-
-        def save(change: Change) -> None:
-            records.record_pause(host, guest, (), change)
-            paused = paused_replication.by_guest(change.db)[guest.vmid]
-            records.save(evolve(paused.with_job(job), nodes=(*paused.nodes, former_node)), change)
-
-        async with self._locks[guest.vmid]:
-            await self.app_state.change(save)
-
     async def resume(self, vmid: int, *, returns_to_ha: bool = True) -> dict[str, str]:
         """Protect the guest's old volumes on the online nodes, and put its jobs to those nodes back.
 
@@ -302,14 +290,13 @@ class ReplicationGuard:
         return {"": "; ".join(filter(None, reasons))} if is_hidden else {}
 
     def _is_unrecorded(self, vmid: int) -> bool:
-        """Whether the guest has an unfinished step for its replication, but no record of paused jobs.
+        """Whether the guest has an unfinished step for its replication, but no record of its disabled jobs.
 
         Until 0.7.0, provd disabled the jobs of a guest in that way.
         """
-        return (
-            bool(self.app_state.store.read(partial(records.listed_on, vmid=vmid)))
-            and self._paused(vmid) is None
-        )
+        paused = self._paused(vmid)
+        is_listed = bool(self.app_state.store.read(partial(records.listed_on, vmid=vmid)))
+        return is_listed and (paused is None or paused.lacks_disabled_jobs)
 
     async def _adopt(self, vmid: int) -> None:
         """Record the jobs that an earlier release has disabled."""

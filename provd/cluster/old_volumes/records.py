@@ -59,7 +59,7 @@ def record_pause(host: Host, guest: StoredGuest, jobs: Sequence[ReplicationJob],
         settings = rescue.settings if rescue and is_same_guest(rescue, guest) else dict(current.settings)
         paused = PausedReplication(vmid=vmid, settings=settings)
     ends = {node for job in jobs for node in (job.source, job.target)}
-    paused = evolve(paused, nodes=tuple(sorted(ends.union(paused.nodes))))
+    paused = evolve(paused, nodes=tuple(sorted(ends.union(paused.nodes))), lacks_disabled_jobs=False)
     if paused.listed_by == host.hostname:
         paused = evolve(paused, listed_by="")
     for job in jobs:

@@ -4,10 +4,10 @@ A migration to the target of a job turns the job around. So once its guests have
 of all its jobs.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
 
-from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.cluster.replication import commands
 from provd.domain.activity import Event
@@ -15,8 +15,10 @@ from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.steps import Idle
 from provd.operations.context import Context
-from provd.operations.step import Step, Undo
-from provd.store import unfinished_steps
+from provd.operations.holds import HoldKind, Holds
+from provd.operations.step import Step
+from provd.store import holds, unfinished_steps
+from provd.store.host_changes import Change
 
 NO_JOBS = Idle("no job replicates to it")
 
@@ -33,25 +35,19 @@ async def _active_jobs(context: Context) -> Sequence[ReplicationJob]:
     ]
 
 
-def _suspended(context: Context) -> Sequence[str]:
-    """Return the IDs of the replication jobs that provd has disabled for this host."""
-    return context.store.read(lambda db: unfinished_steps.jobs(db, context.host_id))
-
-
 async def _suspend(context: Context) -> str:
     """Record and disable the active replication jobs to the node, and return their IDs as text.
 
     Jobs that the operator has disabled are not recorded, so they stay disabled.
     """
     context = await context.with_password()
-    if jobs := [job.id for job in await _active_jobs(context)]:
-        await context.app_state.change(
-            lambda change: unfinished_steps.put_jobs(change.db, context.host_id, jobs)
-        )
+    jobs = [job.id for job in await _active_jobs(context)]
+    await JOB_SUSPENDED.take(context, dict.fromkeys(jobs, "enabled"))
+    if jobs:
         await commands.set_enabled(context.services.admin, jobs, enabled=False, avoid=context.node)
         message = f"replication to {context.node} is suspended: {', '.join(jobs)}"
         await context.report(Event.CLUSTER_REPLICATION, message)
-    return ", ".join(_suspended(context)) or NO_JOBS
+    return ", ".join(JOB_SUSPENDED.of(context)) or NO_JOBS
 
 
 async def keep_old_disks(context: Context) -> None:
@@ -73,30 +69,21 @@ async def _protect_old_volumes(context: Context) -> None:
 
 async def _enable(context: Context) -> None:
     """Enable the replication jobs that provd has suspended for this host and that are still disabled."""
-    suspended = _suspended(context)
+    suspended = JOB_SUSPENDED.of(context)
     jobs = [job.id for job in await _jobs(context) if job.id in suspended and job.disabled]
     await commands.set_enabled(context.services.admin, jobs, enabled=True, avoid=context.node)
 
 
-def _can_undo(context: Context) -> bool:
-    """Whether replication to the node is suspended, and the node has neither left nor been erased."""
-    return context.has_unfinished(RESUME_REPLICATION.name) and not context.has_lost_old_system
+async def _release(context: Context, _: Holds) -> None:
+    await _enable(context)
+    await context.report(Event.CLUSTER_UNDO, f"replication to {context.node} is enabled again")
 
 
-async def _undo(context: Context) -> None:
-    """Enable the suspended replication jobs if the node is still in the cluster with its old system."""
-    if _can_undo(context) and await context.services[ClusterLeave].is_listed(context):
-        await _enable(context)
-        await context.report(Event.CLUSTER_UNDO, f"replication to {context.node} is enabled again")
-        await context.resolve(RESUME_REPLICATION.name)
-
-
-def _on_cancel(context: Context) -> Iterator[str]:
-    """Yield the sentence that tells the owner whether a cancellation enables the replication again."""
-    if _can_undo(context):
-        yield f"provd enables the replication to {context.node} again."
-    elif context.has_unfinished(RESUME_REPLICATION.name):
-        yield f"Replication to {context.node} may stay suspended until you repair or rebuild it."
+def _note_enabled(context: Context, change: Change) -> None:
+    """Replace the holds on the jobs with an unfinished step for their next run."""
+    step = RESUME_REPLICATION.name
+    holds.delete(change.db, holds.select(change.db, host_id=context.host_id, step=step))
+    unfinished_steps.put(change.db, context.host_id, step, "Replication to it is enabled, but not complete.")
 
 
 async def _resume(context: Context) -> str:
@@ -113,7 +100,7 @@ async def _resume(context: Context) -> str:
         raise context.incomplete(Event.CLUSTER_REPLICATION, message) from exc
     if not jobs:
         return NO_JOBS
-    await context.mark_unfinished(RESUME_REPLICATION.name, "Replication to it is enabled, but not complete.")
+    await context.app_state.change(partial(_note_enabled, context))
     failures = []
     for job in jobs:
         await context.report(Event.CLUSTER_REPLICATION, f"replicating {job}")
@@ -129,13 +116,28 @@ async def _resume(context: Context) -> str:
     return result
 
 
+JOB_SUSPENDED = HoldKind(
+    name="job_suspended",
+    describe=lambda _, held: f"Replication to it is suspended, so replicas are outdated: {held.subjects}.",
+    command=lambda _, held: (
+        f"To resume the replication to {held.node}, run "
+        f"`{' && '.join(f'pvesr enable {job}' for job in held.originals)}`"
+    ),
+    release=_release,
+    step=unfinished_steps.RESUME_REPLICATION,
+    seconds=60,
+    needs_node=True,
+    command_without_node=lambda _, held: ". ".join(
+        f"If the job {job} still has the target {held.node}, run `pvesr delete {job} --force`"
+        for job in held.originals
+    ),
+    on_cancel=lambda _, held: f"provd enables the replication to {held.node} again.",
+)
 SUSPEND_REPLICATION = Step(
     name="suspend_replication",
     title="Suspend replication",
     do=_suspend,
     when=lambda situation: situation.options.replication,
-    undo=Undo(_undo, 60),
-    on_cancel=_on_cancel,
 )
 RESUME_REPLICATION = Step(
     name=unfinished_steps.RESUME_REPLICATION,

@@ -9,10 +9,11 @@ from provd.cluster.rescued_guests.devices import is_same_guest
 from provd.cluster.rescued_guests.observe import HomeObservation
 from provd.domain.guests.condition import GONE, GuestCondition, Place
 from provd.domain.hosts import HostId
-from provd.domain.recovery.failback import OldVolume, PendingUndo, RescuedGuest
+from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.proxmox.read.guests import StoredGuest
-from provd.store import hosts, unfinished_steps
+from provd.store import hosts
 from provd.store.database import Db
+from provd.store.guests import guests_away
 from provd.store.host_changes import Change
 from provd.store.recovery import failback
 
@@ -55,7 +56,7 @@ def record_rescue(
             for volume in config.volumes()
             if volume.storage and not volume.is_cdrom and volume.key not in comes_along
         ),
-        returns=not has_other_home and unfinished_steps.home_of(db, stored.vmid) in (None, host_id),
+        returns=not has_other_home and guests_away.home_of(db, stored.vmid) in (None, host_id),
     )
     if before is not None and is_same_guest(before, stored):
         left = tuple(dict.fromkeys([*before.left, *guest.left]))
@@ -65,9 +66,7 @@ def record_rescue(
             waiting = [volume for volume in before.volumes if volume.key in dict(before.left)]
             volumes = tuple({volume.name: volume for volume in (*waiting, *guest.volumes)}.values())
             settings = dict(before.left) | guest.settings
-            guest = evolve(
-                guest, left=left, volumes=volumes, settings=settings, pending_undo=before.pending_undo
-            )
+            guest = evolve(guest, left=left, volumes=volumes, settings=settings)
     if before is not None:
         names = {volume.name for volume in guest.volumes}
         failback.put_unused_volumes(
@@ -92,7 +91,7 @@ def forget_move(db: Db, host_id: HostId, stored: StoredGuest) -> None:
         left=tuple(line for line in guest.left if line not in lines),
         volumes=tuple(volume for volume in guest.volumes if volume.name not in used),
     )
-    if guest.left or guest.pending_undo != PendingUndo():
+    if guest.left:
         failback.put(db, host_id, guest)
     else:
         failback.release(db, host_id, guest)

@@ -14,7 +14,7 @@ from provd.cluster.quorum_guard import dependent_node
 from provd.cluster.way_back import old_system
 from provd.cluster.way_back.last_check import ENABLED_AGAIN, require_not_enabled
 from provd.cluster.way_back.old_system import System
-from provd.cluster.way_back.record import erased_guests, note_system, observe, own_record, save, update
+from provd.cluster.way_back.record import erased_guests, note_system, observe, own_record, update
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.old_system import Observation, OldSystem
@@ -50,7 +50,7 @@ def console_advice_in(cluster: Cluster, node: str) -> str:
 async def hold_guests(context: Context) -> None:
     """Record the way back of the only node, and keep its next boots from starting guests."""
     if own_record(context) is None:
-        await context.app_state.change(partial(save, context, await observe(context, is_alone=True)))
+        await context.app_state.change(partial((await observe(context, is_alone=True)).save, context))
     await context.report(Event.REBUILD_WAY_BACK, console_advice(context.node, is_only_node=True))
     await context.ask(old_system.command())  # If the login fails, nothing can be held.
     await update(context, Observation.DISABLE_BEGINS)
@@ -179,7 +179,7 @@ async def _disable(context: Context) -> bool:
         await leave.leave_when_offline(context)
         return True
     if own_record(context) is None:
-        await context.app_state.change(partial(save, context, await observe(context)))
+        await context.app_state.change(partial((await observe(context)).save, context))
     if context.safeguards.guests_at_gate is not None:
         await require_guests_off(context)
     elif erased_guests(context):

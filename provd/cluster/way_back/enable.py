@@ -1,6 +1,5 @@
 """Enables the old system of a node again, after its rebuild has ended before the answer file."""
 
-from collections.abc import Iterator
 from contextlib import suppress
 from datetime import timedelta
 from functools import partial
@@ -9,6 +8,7 @@ from importlib.resources import files
 import trio
 from attrs import evolve
 
+from provd.cluster.drain.shutdown import HA_IGNORED, STOPPED
 from provd.cluster.quorum_guard import release_guard
 from provd.cluster.way_back import old_system
 from provd.cluster.way_back.old_system import System
@@ -16,16 +16,16 @@ from provd.cluster.way_back.record import note_system, own_record, update, what_
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.old_system import Observation
-from provd.domain.cluster.way_back import WayBack
-from provd.domain.errors import ClusterFailed, HostKeyMismatch
+from provd.domain.cluster.way_back import RELEASE_GUESTS, WayBack, enable_command, hold_message
+from provd.domain.errors import ClusterFailed, HostKeyMismatch, Incomplete
 from provd.domain.operations import Stage
 from provd.operations.context import Context
+from provd.operations.holds import HoldKind, Holds
 from provd.proxmox.commands.leave import arm_command
 from provd.proxmox.ssh.shell import shell
-from provd.store import unfinished_steps
+from provd.store import holds, unfinished_steps
 from provd.store.cluster import departures, way_back
-from provd.store.database import now
-from provd.store.guests import final_backup
+from provd.store.database import Db, now
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
 from provd.system.polling import Pauses
@@ -72,7 +72,11 @@ async def enable(context: Context, record: WayBack, *, is_alone: bool = False) -
 
 def may_have_quorum_alone(context: Context, record: WayBack) -> bool:
     """Whether the node may have several votes, and so quorum beside nodes whose votes provd has lowered."""
-    departure = context.store.read(lambda db: departures.of(db, record.operation_id))
+    return context.store.read(lambda db: _may_have_several_votes(db, record))
+
+
+def _may_have_several_votes(db: Db, record: WayBack) -> bool:
+    departure = departures.of(db, record.operation_id)
     return not record.is_only_node and (departure is None or departure.votes > 1)
 
 
@@ -108,14 +112,14 @@ def record_return(context: Context, record: WayBack, change: Change) -> None:
     """Record that the node has not left after all, and list the guests that its reboot has stopped."""
     db = change.db
     host_id = context.host_id
+    waiting = holds.select(db, host_id=host_id, step=unfinished_steps.RETURN_OLD_SYSTEM)
     way_back.update(db, host_id, Observation.RETURNED)
     departures.set_stage(db, record.operation_id, Stage.ASKED)
     if (pinned := config_backup.pinned(db, host_id)) is not None and record.is_only_node:
         config_backup.set_facts(db, pinned.id, evolve(pinned.facts, revival=None))
-    if record.rebooted_at is not None:
-        stopped = set(record.running) - final_backup.of(db, host_id).keys()
-        unfinished_steps.mark_guests_unfinished(db, host_id, unfinished_steps.START_AGAIN, map(str, stopped))
-    unfinished_steps.mark_guests_unfinished(db, host_id, unfinished_steps.RETURN_TO_HA, record.ignored)
+    for kind in (HA_IGNORED, STOPPED) if record.rebooted_at is not None else (HA_IGNORED,):
+        if originals := {hold.subject: hold.original for hold in waiting if hold.kind == kind.name}:
+            kind.put(db, host_id, originals)
     message = f"the cluster services of {context.node} are running again"
     if record.is_only_node:
         # An earlier attempt can have listed it.
@@ -124,23 +128,69 @@ def record_return(context: Context, record: WayBack, change: Change) -> None:
     change.note(context.activity(Event.CLUSTER_SERVICES_ENABLED, message))
 
 
-async def undo(context: Context, record: WayBack) -> None:
-    """Enable an old system that provd has not rebooted yet. Otherwise the unfinished step stays."""
-    if record.is_back or record.rebooted_at is not None:
-        return
-    with trio.move_on_after(UNDO_SECONDS), suppress(ClusterFailed, HostKeyMismatch):
-        system = await old_system.probe(context.services.admin, context.node)
-        if system is not None:
-            await note_system(context, system)
-            if not await what_changed(context, record, system):
-                await enable(context, record)
+async def _enable_unless_rebooted(context: Context, _: Holds) -> None:
+    """Enable an old system that this rebuild has not rebooted yet. Otherwise a later repair does."""
+    if (record := own_record(context)) is not None and record.rebooted_at is None:
+        with trio.move_on_after(UNDO_SECONDS), suppress(ClusterFailed, HostKeyMismatch):
+            system = await old_system.probe(context.services.admin, context.node)
+            if system is not None:
+                await note_system(context, system)
+                if not await what_changed(context, record, system):
+                    await enable(context, record)
+    if context.awaits_old_system:
+        raise Incomplete
 
 
-def on_cancel(context: Context) -> Iterator[str]:
-    """Yield the sentence for the cancel dialog about the old system, if it can come back."""
-    if (record := own_record(context)) is None:
-        return
+def _on_cancel(context: Context, held: Holds) -> str:
+    if (record := own_record(context)) is not None and record.obstacle:
+        return record.message
+    return f"{held.node} keeps its old system. When that answers, provd brings it back with its guests."
+
+
+def _record(db: Db, held: Holds) -> WayBack:
+    record = way_back.of(db, held.host_id)
+    assert record is not None, "the hold goes with it"
+    return record
+
+
+def _enable_command(db: Db, held: Holds) -> str:
+    record = _record(db, held)
+    node = held.node
+    sentences = []
     if record.obstacle:
-        yield record.message
-    else:
-        yield f"{context.node} keeps its old system. When that answers, provd brings it back with its guests."
+        sentences.append(f"provd has not brought the old system of {node} back, because {record.obstacle}")
+    if _may_have_several_votes(db, record):
+        sentences.append(
+            f"If {node} has several votes, enable it only while its corosync link works, or it can have "
+            "quorum apart from the other nodes, and guests can run twice"
+        )
+    command = RELEASE_GUESTS if record.is_only_node else enable_command(has_qdevice=record.has_qdevice)
+    return ". ".join([*sentences, _at_console(node, command)])
+
+
+def _at_console(node: str, command: str) -> str:
+    return f"To keep the old system of {node}, start it, and run at its console: `{command}`"
+
+
+DISABLED = HoldKind(
+    name=way_back.DISABLED,
+    describe=lambda db, held: _record(db, held).message,
+    command=_enable_command,
+    command_without_node=lambda *_: "",
+    release=_enable_unless_rebooted,
+    step=unfinished_steps.RETURN_OLD_SYSTEM,
+    seconds=UNDO_SECONDS + 5,
+    on_cancel=_on_cancel,
+    order=0,
+)
+NO_AUTOSTART = HoldKind(
+    name=way_back.NO_AUTOSTART,
+    describe=lambda _, held: hold_message(held.node.lower()),
+    command=lambda _, held: _at_console(held.node, RELEASE_GUESTS),
+    release=None,
+    step=unfinished_steps.RELEASE_GUESTS,
+    needs_node=True,
+    order=0,
+    can_dismiss=False,
+)
+"""What stays of `DISABLED` on an only node after its answer file, until a new system has replaced the old."""

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any
 
-from attrs import evolve
+from attrs import evolve, frozen
 
 from provd.cluster.way_back import old_system
 from provd.cluster.way_back.old_system import System
@@ -15,8 +15,9 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.text.wording import listed
 from provd.operations.context import Context
 from provd.proxmox.context import OperationContext
-from provd.store import unfinished_steps
+from provd.store import holds, unfinished_steps
 from provd.store.cluster import way_back
+from provd.store.guests import final_backup, guests_away
 from provd.store.host_changes import Change
 
 
@@ -44,15 +45,31 @@ async def note_system(context: OperationContext, system: System) -> None:
         await update(context, *system.observations(record))
 
 
-async def observe(context: Context, *, is_alone: bool = False) -> WayBack | None:
+@frozen
+class Observed:
+    """A new way back, with the guests that still run on the node and so stop with its reboot."""
+
+    record: WayBack | None = None
+    running: Sequence[int] = ()
+
+    def save(self, context: Context, change: Change) -> None:
+        if self.record is not None:
+            step = unfinished_steps.RETURN_OLD_SYSTEM
+            way_back.put(change.db, context.host_id, self.record)
+            holds.give_to_running_step(change.db, context.host_id, step, way_back.DISABLED)
+            running = dict.fromkeys(map(str, self.running), "running")
+            holds.put(change.db, context.host_id, step, way_back.STOPPED, running)
+
+
+async def observe(context: Context, *, is_alone: bool = False) -> Observed:
     """Return the way back of a node that is about to reboot. Raises `ClusterFailed`.
 
-    None if provd could bring nothing back: it has no SSH key, or the node is offline already.
+    It is empty if provd could bring nothing back: it has no SSH key, or the node is offline already.
     """
     admin = context.services.admin
     node = context.node
     if admin.key is None:
-        return None
+        return Observed()
     cluster = await admin.cluster(context.password, avoid=context.avoided_node)
     online = tuple(other.name for other in cluster.without_node(node).nodes if other.online)
     earlier = context.store.read(lambda db: way_back.of(db, context.host_id))
@@ -61,15 +78,16 @@ async def observe(context: Context, *, is_alone: bool = False) -> WayBack | None
     if earlier is not None and not earlier.is_back:
         if is_online:
             earlier = earlier.after(Observation.SEEN_ONLINE)
-        return evolve(
+        record = evolve(
             earlier.after(Observation.NEW_REBUILD),
             operation_id=context.operation.id,
             mark=context.run_name,
             online=online,
             obstacle=earlier.obstacle or "it was not back from an earlier rebuild",
         )
+        return Observed(record)
     if not is_online:
-        return None
+        return Observed()
     record = WayBack(
         operation_id=context.operation.id,
         node=node,
@@ -78,18 +96,14 @@ async def observe(context: Context, *, is_alone: bool = False) -> WayBack | None
         has_qdevice=bool(cluster.qdevice_votes),
         online=online,
     )
+    running = []
     with suppress(ClusterFailed):  # The operator may have overridden that they cannot be read.
         guests = await admin.guests(context.password, avoid=context.avoided_node)
-        running = {guest.vmid for guest in guests if guest.node == node and guest.status == "running"}
-        record = evolve(record, running=tuple(sorted(running)))
+        backed_up = context.store.read(lambda db: final_backup.of(db, context.host_id))
+        own = (guest for guest in guests if guest.node == node and guest.vmid not in backed_up)
+        running = [guest.vmid for guest in own if guest.status == "running"]
         record = evolve(record, workload=await _workload(context, guests))
-    return record
-
-
-def save(context: Context, record: WayBack | None, change: Change) -> None:
-    """Store the result of `observe`."""
-    if record is not None:
-        way_back.put(change.db, context.host_id, record)
+    return Observed(record, running)
 
 
 def erased_guests(context: OperationContext) -> list[int]:
@@ -104,7 +118,7 @@ async def _workload(context: Context, guests: Sequence[Guest], earlier: Workload
     The guests of the `earlier` reading count too, because the owner can have dismissed their return.
     """
     moved = {int(place.split()[0]) for place in earlier.guests} if earlier is not None else set()
-    moved.update(context.store.read(lambda db: unfinished_steps.guests(db, context.host_id)))
+    moved.update(context.store.read(lambda db: guests_away.of(db, context.host_id)))
     jobs = await context.services.admin.replication_jobs(context.password, avoid=context.avoided_node)
     own = [guest for guest in guests if guest.node == context.node or guest.vmid in moved]
     return Workload(

@@ -43,11 +43,6 @@ class WayBack:
     """The other nodes that were online when the node passed its gate."""
     workload: Workload | None = None
     """None: it could not be read."""
-    running: tuple[int, ...] = ()
-    """The guests that still ran on the node, and so stop with its reboot."""
-    ignored: tuple[str, ...] = ()
-    """The HA services of discarded guests, which provd has made HA ignore."""
-
     boot_id: str = ""
     config_version: str = ""
     key_digest: str = ""
@@ -82,8 +77,6 @@ class WayBack:
         )
         if self.state.is_halfway and not self.is_only_node:
             place += " Its HA may be off."
-        if self.ignored:
-            place += f" HA ignores {', '.join(self.ignored)}."
         if reason := self.obstacle or self.delay:
             return (
                 f"{place} provd does not bring it back by itself, because {reason}. To keep that "

@@ -1,12 +1,10 @@
 """What a rescued guest has left on its node, and what the owner orders for it."""
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from datetime import datetime
-from typing import Annotated
 
 from attrs import evolve, frozen
-from cattrs import override
 
 from provd.domain.recovery.old_volume_names import dated, stem
 from provd.domain.text.wording import guest_label
@@ -31,33 +29,6 @@ class OldVolume:
 
 
 @frozen(kw_only=True)
-class RemovedJob:
-    """A replication job that a return of 0.7.0 has removed, and has not created again."""
-
-    id: str
-    next_id: str
-    options: tuple[Line, ...] = ()
-
-
-@frozen(kw_only=True)
-class PendingUndo:
-    """What a return has to put back. It is saved before the change."""
-
-    services: tuple[Line, ...] = ()
-    """HA ignores them. Each has its former state."""
-    clients: tuple[int, ...] = ()
-    """They are shut down while their storage server restarts."""
-    job: RemovedJob | None = None
-
-    def describe(self, label: Callable[[int], str]) -> str:
-        """Return a sentence that lists what an unfinished failback has not undone. `label` names a guest."""
-        parts = [f"HA ignores {sid}" for sid, _ in self.services]
-        parts += [f"{label(vmid)} may be off" for vmid in self.clients]
-        parts += [f"the replication job {self.job.id} is removed"] if self.job else []
-        return f"A return has not ended: {', '.join(parts)}."
-
-
-@frozen(kw_only=True)
 class RescuedGuest:
     vmid: int
     kind: str
@@ -76,9 +47,8 @@ class RescuedGuest:
     """False: it belongs to another node, so only its volumes count."""
     comes_from: str = ""
     """The node on which its return has begun."""
-    pending_undo: Annotated[PendingUndo, override(rename="owed")] = PendingUndo()
     is_swap: bool = False
-    """It has returned before. This record only holds `pending_undo` while it gets an old volume."""
+    """It has returned before. This record only exists while it gets an old volume."""
 
     @property
     def label(self) -> str:

@@ -116,6 +116,8 @@ class PausedReplication:
     """Its HA service, like `vm:100`, if provd has set that to `ignored` or is about to."""
     former_ha_state: str = "started"
     """The state that this service gets back, unless its guest runs by then."""
+    lacks_disabled_jobs: bool = False
+    """Whether provd has yet to read which other jobs an older release has disabled."""
 
     @property
     def label(self) -> str:

@@ -38,10 +38,11 @@ from provd.host_os.restore.preview import shown
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.read.node.machine import describe_command, parse_machine
 from provd.proxmox.read.node.risks import parse_risks, risks_command
-from provd.store import hosts, operations, unfinished_steps
+from provd.store import hosts, operations
 from provd.store.background_jobs.deferrals import host_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import Db, now
+from provd.store.guests import guests_away
 from provd.store.host_changes import AppState, Change
 from provd.store.host_os import config_backup
 from provd.store.monitoring import node_readings
@@ -280,8 +281,8 @@ def _own_guests(db: Db, host: Host, present: Collection[int]) -> tuple[int, ...]
 
     A guest that provd has moved for maintenance still belongs to its original node.
     """
-    at_home = {vmid for vmid in present if unfinished_steps.home_of(db, vmid) is None}
-    return tuple(sorted(at_home | unfinished_steps.guests(db, host.id).keys()))
+    at_home = {vmid for vmid in present if guests_away.home_of(db, vmid) is None}
+    return tuple(sorted(at_home | guests_away.of(db, host.id).keys()))
 
 
 def _lost_files_warning(host: Host, lost: Sequence[str], before: ConfigBackup) -> NewActivity:

@@ -12,6 +12,7 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Finding, Unseen, host_action
 from provd.monitoring.health.nodes import NodeReport
+from provd.operations import holds
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.cluster import maintenance, paused_replication, way_back
 from provd.store.database import Db
@@ -63,18 +64,17 @@ def _taken_from_ha(db: Db) -> Iterator[_Taken]:
             yield _Taken(vmid=vmid, host=hosts.named(db, listed_on[vmid]) if vmid in listed_on else None)
     for host in hosts.some(db, unfinished_steps.hosts(db)):
         if not maintenance.is_on(db, host.id):
-            yield from _taken_for_reboot(db, host)
+            yield from _held_for(db, host)
 
 
-def _taken_for_reboot(db: Db, host: Host) -> Iterator[_Taken]:
-    """Yield the guests that HA ignores for a reboot or a rebuild of the host, except those that were off."""
-    services = unfinished_steps.unfinished_guests(db, host.id, unfinished_steps.RETURN_TO_HA)
-    if (record := way_back.of(db, host.id)) is not None and not record.is_back:
-        services += record.ignored
+def _held_for(db: Db, host: Host) -> Iterator[_Taken]:
+    """Yield the guests that HA ignores because of a hold of the host, except those that were off."""
     backed_up = final_backup.of(db, host.id)
-    for vmid in (int(sid.partition(":")[2]) for sid in services):
-        if vmid not in backed_up or backed_up[vmid].ran:
-            yield _Taken(vmid=vmid, host=host, awaits_repair=vmid in backed_up)
+    for held in holds.of_host(db, host.id):
+        for sid, state in held.originals.items() if held.kind.takes_from_ha else ():
+            if state == "started":
+                vmid = int(sid.partition(":")[2])
+                yield _Taken(vmid=vmid, host=host, awaits_repair=vmid in backed_up)
 
 
 def _alert(db: Db, taken: _Taken, guest: LastGuest, node: str) -> Alert:

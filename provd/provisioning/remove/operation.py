@@ -3,7 +3,7 @@
 from provd.baremetal.protection import Protection
 from provd.cluster.drain import steps as guests
 from provd.cluster.leave import steps as leave
-from provd.cluster.undo_advice import for_suspended_jobs
+from provd.cluster.undo_advice import commands_by_hand
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.hosts import Host
 from provd.domain.operations import Departure, Operation, OperationOptions
@@ -37,17 +37,10 @@ def _start_removal(
 
 def _forget(services: Services, change: Change, host: Host, operation: Operation) -> None:
     """Delete the host from provd's database, and log that, after its removal has succeeded."""
-    if departures.of(change.db, operation.id) is None:  # It had left already, so no step has named them.
-        for advice in for_suspended_jobs(change.db, host):
-            change.note(
-                NewActivity(
-                    event=Event.CLUSTER_REPLICATION,
-                    message=advice,
-                    level=Level.WARNING,
-                    host_id=host.id,
-                    operation_id=operation.id,
-                )
-            )
+    for advice in commands_by_hand(change.db, host, stays=False):
+        change.note(
+            NewActivity(event=Event.CLUSTER_UNDO, message=advice, level=Level.WARNING, host_id=host.id)
+        )
     message = f"{host.hostname} ({host.mac}) was removed"
     change.note(NewActivity(event=Event.HOST_REMOVED, message=message, host_id=host.id))
     removed_hosts.remove(change.db, host, change.at)

@@ -7,6 +7,7 @@ import trio
 from attrs import evolve
 
 from provd.cluster.ceph.steps import START_CEPH
+from provd.cluster.drain.away import put_guest
 from provd.cluster.drain.steps import MOVE_GUESTS
 from provd.domain.errors import ClusterFailed
 from provd.domain.operations import Guests, Kind, Stage
@@ -16,6 +17,7 @@ from provd.provisioning.rebuild.steps import restore
 from provd.provisioning.resume.comparison import SECONDS, read_cluster
 from provd.store import unfinished_steps
 from provd.store.cluster import baselines, departures
+from provd.store.guests import guests_away
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
 
@@ -45,8 +47,8 @@ async def record_moved_guests(context: Context) -> None:
     def write(change: Change) -> None:
         """Record each moved guest for its return, unless it has such a record already."""
         for vmid, node in places.items():
-            if unfinished_steps.home_of(change.db, vmid) is None:
-                unfinished_steps.put_guest(change.db, context.host_id, vmid, node, may_restart=may_restart)
+            if guests_away.home_of(change.db, vmid) is None:
+                put_guest(change.db, context.host_id, vmid, node, may_restart=may_restart)
 
     if places:
         await context.app_state.change(write)

@@ -2,15 +2,13 @@
 
 from collections.abc import Collection, Iterator
 from datetime import timedelta
-from functools import partial
 
 from provd.domain.hosts import HostId
-from provd.domain.recovery.failback import PendingUndo
 from provd.domain.text.wording import counted
 from provd.monitoring.health.alerts import Alert, Finding, Unseen, host_action
+from provd.recovery.failback.suspend import pending
 from provd.store import hosts, operations
 from provd.store.database import Db
-from provd.store.guests import known_guests
 from provd.store.recovery import failback
 
 _TO_ACT = timedelta(hours=1)
@@ -28,21 +26,16 @@ def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) ->
             yield from (Unseen(name=alert, subject=name) for alert in ("return", "old_volumes"))
             continue
         if guests:
-            label = partial(known_guests.label, db)
-            pending = [
-                guest.pending_undo.describe(label)
-                for guest in guests.values()
-                if guest.pending_undo != PendingUndo()
-            ]
+            left = pending(db, host.id).values()
             message = f"{name} is back, and waits for the return of {counted(len(guests), 'rescued guest')}."
             yield Alert(
                 name="return",
-                message=" ".join([message, *pending]),
+                message=" ".join([message, *left]),
                 action=host_action(host, "Return the guests…", "return", "#return"),
                 host=host,
-                is_urgent=bool(pending),
+                is_urgent=bool(left),
                 facts=frozenset(map(str, guests)),
-                can_accept=not pending,
+                can_accept=not left,
                 grace=_TO_ACT,
             )
         if unused_volumes := failback.unused_volumes(db, host.id):

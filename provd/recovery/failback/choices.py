@@ -1,7 +1,6 @@
 """Applies the owner's choices about rescued guests and their old volumes."""
 
 from collections.abc import Collection, Sequence
-from functools import partial
 
 from provd.baremetal.protection import Protection
 from provd.cluster.rescued_guests.observe import HomeObservation
@@ -9,9 +8,10 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind
-from provd.domain.recovery.failback import PendingUndo, UnusedVolume
+from provd.domain.recovery.failback import UnusedVolume
 from provd.proxmox.admin import ClusterAdmin
 from provd.recovery.failback.plan import Planner
+from provd.recovery.failback.suspend import pending
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.store.database import Db
@@ -61,9 +61,9 @@ def let_stay(change: Change, host_id: HostId, vmid: int, by: str) -> None:
         raise NotFound(f"guest {vmid} does not wait for a return to {name}")
     failback.release(change.db, host_id, guest)
     lines = "".join(f"; it stays without {key}: {value}" for key, value in guest.left)
-    label = partial(known_guests.label, change.db)
-    pending = f". {guest.pending_undo.describe(label)}" if guest.pending_undo != PendingUndo() else ""
-    message = f"{by} lets the rescued {guest.label} stay as it is{lines}{pending}"
+    message = f"{by} lets the rescued {guest.label} stay as it is{lines}"
+    if left := pending(change.db, host_id).get(vmid):
+        message += f". {left} To undo that, run `provd host repair {name}`"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 
 

@@ -7,6 +7,7 @@ from functools import partial
 from attrs import evolve, frozen
 
 from provd.baremetal.protection import Protection
+from provd.cluster.drain.away import forget_guest
 from provd.cluster.drain.migrate import SHUTDOWN_SECONDS, STOP_IT, GuestMigration, errors_in
 from provd.cluster.drain.version_lag import why_too_old_for
 from provd.cluster.guests import temporary_options, unfinished
@@ -16,7 +17,7 @@ from provd.cluster.rescued_guests.rename_volumes import observe_and_save, rename
 from provd.domain.activity import Event
 from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
-from provd.domain.recovery.failback import PendingUndo, RescuedGuest, UnusedVolume
+from provd.domain.recovery.failback import RescuedGuest, UnusedVolume
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.proxmox.commands.leave import STILL_RUNS
@@ -24,7 +25,7 @@ from provd.proxmox.read import guests
 from provd.recovery.failback.choices import planner_for
 from provd.recovery.failback.plan import PlannedFailback, Planner
 from provd.recovery.failback.suspend import GuestSuspension
-from provd.store import unfinished_steps
+from provd.store.guests import guests_away
 from provd.store.host_changes import Change
 from provd.store.recovery import failback
 
@@ -217,16 +218,10 @@ class GuestFailback:
             failback.put(
                 db,
                 host_id,
-                evolve(
-                    plan.guest,
-                    left=tuple(waiting),
-                    volumes=later,
-                    comes_from="",
-                    pending_undo=PendingUndo(),
-                ),
+                evolve(plan.guest, left=tuple(waiting), volumes=later, comes_from=""),
             )
-        if plan.stored is not None and (parked_for := unfinished_steps.home_of(db, self.vmid)) is not None:
-            unfinished_steps.forget_guest(db, parked_for, self.vmid)
+        if plan.stored is not None and (parked_for := guests_away.home_of(db, self.vmid)) is not None:
+            forget_guest(db, parked_for, self.vmid)
 
 
 def _require_possible(plan: PlannedFailback) -> PlannedFailback:

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from functools import partial
 
 from attrs import evolve
 
@@ -14,7 +13,7 @@ from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
-from provd.domain.recovery.failback import PendingUndo, RescuedGuest, ReturnOrders, UnusedVolume
+from provd.domain.recovery.failback import RescuedGuest, ReturnOrders, UnusedVolume
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step, Undo
@@ -22,9 +21,9 @@ from provd.proxmox.read.probe import ClusterObservation
 from provd.recovery.failback.choices import chosen
 from provd.recovery.failback.execute import GuestFailback
 from provd.recovery.failback.options import FailbackOptions
-from provd.recovery.failback.suspend import GuestSuspension
+from provd.recovery.failback.suspend import GuestSuspension, pending
 from provd.store.database import Db
-from provd.store.guests import guest_progress, infrastructure_guests, known_guests
+from provd.store.guests import guest_progress, infrastructure_guests
 from provd.store.host_changes import Change
 from provd.store.recovery import failback
 
@@ -172,32 +171,24 @@ async def _return(context: Context) -> str:
     return " ".join(warnings)
 
 
-async def _undo(context: Context) -> None:
-    """Resume the HA services, replication and storage clients that the failback left suspended.
+async def _end_swaps(context: Context) -> None:
+    """Forget the records of the guests that were only to get an old volume, and have no hold."""
 
-    Failures of the cluster or of SSH are ignored.
-    """
-    for record in _records(context).values():
-        if record.pending_undo != PendingUndo() or record.is_swap:
-            with suppress(ClusterFailed, SshFailed):  # `_explain` names what is left.
-                await GuestSuspension(context, record.vmid).put_back()
+    def write(change: Change) -> None:
+        held = pending(change.db, context.host_id)
+        for vmid, record in failback.of(change.db, context.host_id).items():
+            if record.is_swap and vmid not in held:
+                failback.forget(change.db, context.host_id, vmid)
+
+    await context.app_state.change(write)
 
 
 def _explain(context: Context, reason: Reason) -> Reason:
     """Add to a failure's reason what is still suspended, and the command that resumes it."""
-    if not (
-        pending_undo := [
-            record.pending_undo
-            for record in _records(context).values()
-            if record.pending_undo != PendingUndo()
-        ]
-    ):
+    if not (left := context.store.read(lambda db: pending(db, context.host_id))):
         return reason
-    pending = context.store.read(
-        lambda db: [undo.describe(partial(known_guests.label, db)) for undo in pending_undo]
-    )
     advice = f"To put that right: `provd host return {context.host.hostname}`."
-    return evolve(reason, evidence=[*reason.evidence, *pending], advice=[*reason.advice, advice])
+    return evolve(reason, evidence=[*reason.evidence, *left.values()], advice=[*reason.advice, advice])
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
@@ -210,7 +201,7 @@ RETURN_RESCUED = Step(
     name="return_rescued",
     title="Return the rescued guests",
     do=_return,
-    undo=Undo(_undo, 120),
+    undo=Undo(_end_swaps, 5, is_harmless=True),
     on_cancel=_on_cancel,
 )
 

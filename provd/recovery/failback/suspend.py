@@ -1,10 +1,12 @@
 """Suspends HA, replication and the clients of a storage while a guest returns, and resumes them."""
 
+from collections.abc import Sequence
 from functools import partial
 
 from attrs import evolve, frozen
 
 from provd.cluster.drain.migrate import SHUTDOWN_SECONDS
+from provd.cluster.drain.shutdown import HA_IGNORED
 from provd.cluster.guests import temporary_options
 from provd.cluster.infrastructure_guests.wait import wait_until_answers
 from provd.cluster.old_volumes.guard import ReplicationGuard
@@ -14,19 +16,23 @@ from provd.cluster.rescued_guests.observe import HomeObservation
 from provd.cluster.rescued_guests.rename_volumes import run_slow
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, SshFailed
-from provd.domain.recovery.failback import PendingUndo, RemovedJob, RescuedGuest
-from provd.domain.recovery.paused_replication import PausedJob
+from provd.domain.hosts import HostId
+from provd.domain.recovery.failback import RescuedGuest
+from provd.domain.text.wording import capitalized
 from provd.operations.context import Context
+from provd.operations.holds import HoldKind, Holds
 from provd.proxmox.commands.leave import ignore_command
 from provd.proxmox.read import guests
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.ssh.shell import shell
 from provd.recovery.failback.plan import PlannedFailback
-from provd.store import unfinished_steps
-from provd.store.guests import infrastructure_guests
+from provd.store import holds, unfinished_steps
+from provd.store.database import Db
+from provd.store.guests import infrastructure_guests, known_guests
 from provd.store.recovery import failback
 from provd.system.ssh.ssh_client import Completed
 
+_STEP_PREFIX = "finish_return_"
 _AT_REST = ("started", "stopped", "disabled")
 
 
@@ -72,11 +78,12 @@ class GuestSuspension:
         clients = [
             observation.configs[vmid] for vmid in plan.clients if await self._runs(observation.configs[vmid])
         ]
-        pending = PendingUndo(
-            services=tuple(states.items()), clients=tuple(client.vmid for client in clients)
-        )
         comes_from = self.record.comes_from if node == observation.home.node else node
-        await self._save(evolve(self.record, pending_undo=pending, comes_from=comes_from))
+        await self._save(evolve(self.record, comes_from=comes_from))
+        await SERVICE.take(self.context, states, step_of(self.vmid))
+        await CLIENT.take(
+            self.context, {str(client.vmid): "running" for client in clients}, step_of(self.vmid)
+        )
         for sid in states:
             await admin.run(ignore_command(sid))
         for client in reversed(clients):
@@ -89,43 +96,45 @@ class GuestSuspension:
     async def put_back(self) -> None:
         """Undo `clear`: start the storage clients again, and restore options, replication and HA states.
 
-        It first waits for a migration or restart that has outlived its connection. What fails stays in the
-        record.
+        It first waits for a migration or restart that has outlived its connection. What fails keeps its hold.
         """
         context = self.context
         admin = self.context.services.admin
-        record = self.record
+        step = step_of(self.vmid)
+        record = context.store.read(lambda db: failback.of(db, context.host_id)).get(self.vmid)
+        places = (record.comes_from.lower() if record else "", context.host.hostname)
         for node in (await admin.cluster(None)).nodes:
-            if node.online and node.name.lower() in (record.comes_from.lower(), context.host.hostname):
+            if node.online and node.name.lower() in places:
                 await self.output(node.name, commands.wait_command(self.vmid))
-        failure = None
         try:
-            await self._start_clients(record.pending_undo.clients)
-            await temporary_options.undo(context.app_state, admin, self.vmid)
-        except (ClusterFailed, SshFailed) as exc:
-            failure = exc  # The guest itself still gets its replication and HA back.
-        if record.pending_undo.job is not None:
-            await self._hand_over(record.pending_undo.job, record.comes_from)
-        later = tuple(
-            service
-            for service in record.pending_undo.services
-            if failure and not service[0].endswith(f":{self.vmid}")
-        )
-        if services := [service for service in record.pending_undo.services if service not in later]:
-            known = {service.sid for service in await admin.services(None)}
-            for sid, state in (service for service in services if service[0] in known):
-                await admin.run(shell('ha-manager set "$1" --state "$2"', sid, state))
-        if failure is not None:
-            await self._save(
-                evolve(self.record, pending_undo=evolve(record.pending_undo, services=later, job=None))
+            clients = context.store.read(
+                partial(holds.select, host_id=context.host_id, kind=CLIENT.name, step=step)
             )
-            raise failure
-        if record.is_swap:
+            await self._start_clients([int(client.subject) for client in clients])
+            await temporary_options.undo(context.app_state, admin, self.vmid)
+        except (ClusterFailed, SshFailed):  # The guest itself still gets HA back.
+            await self._return_to_ha(f":{self.vmid}")
+            raise
+        await self._return_to_ha()
+        await context.resolve(step)
+        if record is not None and record.is_swap:
             await context.app_state.change(
                 lambda change: failback.forget(change.db, context.host_id, self.vmid)
             )
-        elif record.pending_undo != PendingUndo():
-            await self._save(evolve(self.record, pending_undo=PendingUndo()))
+
+    async def _return_to_ha(self, suffix: str = "") -> None:
+        """Give each held service whose ID ends with `suffix` its former state."""
+        context = self.context
+        step = step_of(self.vmid)
+        if states := {sid: state for sid, state in SERVICE.of(context, step).items() if sid.endswith(suffix)}:
+            for service in await context.services.admin.services(None):
+                if state := states.get(service.sid):
+                    await context.services.admin.run(
+                        shell('ha-manager set "$1" --state "$2"', service.sid, state)
+                    )
+            await context.app_state.change(
+                lambda change: SERVICE.drop(change.db, context.host_id, states, step)
+            )
 
     async def wait_for_server(self, vmid: int, node: str) -> str:
         """Wait until the storages that guest `vmid` serves answer on `node`.
@@ -145,7 +154,7 @@ class GuestSuspension:
                 return why
         return ""
 
-    async def _start_clients(self, vmids: tuple[int, ...]) -> None:
+    async def _start_clients(self, vmids: Sequence[int]) -> None:
         """Start these storage clients again in order, each once the server before it answers.
 
         Raises `ClusterFailed` if one stays off.
@@ -184,21 +193,6 @@ class GuestSuspension:
                 await context.report(Event.CLUSTER_REPLICATION, f"replicating {job}")
                 await replication.synchronize(services.admin, job)
 
-    async def _hand_over(self, job: RemovedJob, former_node: str) -> None:
-        """Pass a replication job that a failback of 0.7.0 removed to the guard, which puts it back."""
-        context = self.context
-        home = (await context.services.admin.cluster(None)).node(context.host.hostname)
-        if home is not None and (guest := await self.stored(self.vmid)) is not None:
-            was_enabled = context.has_unfinished(unfinished_steps.paused_replication_step(self.vmid))
-            paused = PausedJob(
-                id=job.next_id,
-                target=home.name,
-                was_enabled=was_enabled,
-                is_removed=True,
-                options=job.options,
-            )
-            await context.services[ReplicationGuard].take_over(context.host, guest, paused, former_node)
-
     async def stored(self, vmid: int) -> StoredGuest | None:
         """Read a guest's current configuration from the cluster, or return None if it does not exist."""
         return next(iter(await guests.read_guests(self.context.services.admin.run, "", [vmid])), None)
@@ -218,3 +212,46 @@ class GuestSuspension:
         await self.context.app_state.change(
             lambda change: failback.put(change.db, self.context.host_id, record)
         )
+
+
+def step_of(vmid: int) -> str:
+    """Return the name of the unfinished step that lists the holds of a guest's failback."""
+    return f"{_STEP_PREFIX}{vmid}"
+
+
+def pending(db: Db, host_id: HostId) -> dict[int, str]:
+    """Return a sentence about what each guest's failback has not undone."""
+    return {
+        int(entry.step.removeprefix(_STEP_PREFIX)): f"A return has not ended: {entry.message}"
+        for entry in unfinished_steps.of(db, host_id)
+        if entry.step.startswith(_STEP_PREFIX)
+    }
+
+
+async def _put_back(context: Context, held: Holds) -> None:
+    await GuestSuspension(context, int(held.step.removeprefix(_STEP_PREFIX))).put_back()
+
+
+def _start_commands(db: Db, held: Holds) -> str:
+    clients = [guest for guest in known_guests.everyone(db) if str(guest.vmid) in held.originals]
+    starts = [f"pvesh create /nodes/{one.node}/{one.kind}/{one.vmid}/status/start" for one in clients]
+    return f"To start the guests that a return has shut down, run `{'; '.join(starts)}`" if starts else ""
+
+
+CLIENT = HoldKind(
+    name="storage_client_stopped",
+    describe=lambda db, held: f"{capitalized(known_guests.labels(db, map(int, held.originals)))} may be off.",
+    command=_start_commands,
+    release=_put_back,
+    seconds=120,
+    order=60,
+)
+SERVICE = HoldKind(
+    name="ha_ignored_for_return",
+    describe=lambda _, held: f"HA ignores {held.subjects}.",
+    command=HA_IGNORED.command,
+    release=_put_back,
+    seconds=120,
+    order=65,
+    takes_from_ha=True,
+)

@@ -20,6 +20,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
 from provd.domain.provisioning.profile import Repositories
 from provd.host_os.profile.apply import HostProfiles
+from provd.operations import holds
 from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Situation, Step
@@ -30,6 +31,7 @@ from provd.provisioning.rebuild.steps.start_infrastructure import needing_uplink
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 from provd.proxmox.access import ClusterAccess
 from provd.recovery.repair.options import ProfileOptions, RepairOptions
+from provd.recovery.repair.other_holds import RELEASE_HOLDS
 from provd.recovery.repair.quorum import WAIT_FOR_QUORUM
 from provd.recovery.repair.way_back import CATCH_UP, MARK_READY, RELEASE_GUESTS, RETURN_OLD_SYSTEM
 from provd.recovery.replace import steps as replace_steps
@@ -70,6 +72,7 @@ REPAIRS = (
     WAIT_FOR_QUORUM,
     shutdown.START_AGAIN,
     fencing.ARM_HA,
+    RELEASE_HOLDS,
     steps.END_NOOUT,
     replication.RESUME_REPLICATION,
     verify.VERIFY_NODE,
@@ -113,7 +116,8 @@ def why_no_repair(db: Db, access: ClusterAccess, host: Host) -> str:
     """Return why no repair can start on the host, or an empty string if one can."""
     unfinished = unfinished_steps.steps(db, host.id)
     has_way_back = way_back.has_failed_early(db, host)
-    if not has_way_back and not any(step.name in unfinished for step in REPAIRS):
+    has_work = any(step.name in unfinished for step in REPAIRS) or holds.without_step(db, host.id)
+    if not has_way_back and not has_work:
         return f"{host.hostname} has no unfinished step that provd can repair{_other_way(host, unfinished)}"
     if host.state is State.FAILED and not has_way_back:
         first = "retry from join" if host.retry_until is not None else "rebuild or replace it"
@@ -185,7 +189,8 @@ def _if_unfinished(step: Step) -> Step:
         # The internet can fail again during the repair that has waited for it.
         waits_again = step.name == offline_install.AWAIT.name and _is_late_download(situation)
         verifies_return = step.name == verify.VERIFY_NODE.name and situation.has_failed_early
-        return waits_again or verifies_return or not causes.isdisjoint(situation.unfinished)
+        releases = step is RELEASE_HOLDS and step.when(situation)
+        return waits_again or verifies_return or releases or not causes.isdisjoint(situation.unfinished)
 
     return evolve(step, when=when)
 

@@ -9,11 +9,16 @@ from provd.domain.cluster.way_back import WayBack, hold_message
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import Fact, State
 from provd.domain.operations import Stage
-from provd.store import unfinished_steps
+from provd.store import holds, unfinished_steps
 from provd.store.cluster import departures
 from provd.store.database import Db
 from provd.store.json_columns import from_json, to_json
 
+DISABLED = "old_system_disabled"
+NO_AUTOSTART = "no_autostart"
+IGNORED = "ha_ignored"
+STOPPED = "stopped"
+"""Kinds of holds. Those on guests are listed with the old system, because they matter if that returns."""
 _END_THE_HOLD = (Fact.INSTALL_REPORTED, Fact.PHONED_HOME, Fact.JOIN_STARTED, Fact.COMPLETED, Fact.ERASED)
 """The facts which show that the old system is replaced or erased."""
 
@@ -45,12 +50,17 @@ def has_known_system(db: Db, host: Host) -> bool:
 
 
 def put(db: Db, host_id: HostId, record: WayBack) -> None:
-    """Store the record, and list an unfinished step unless the old system is back."""
+    """Store the record, and a hold unless the old system is back."""
     db.execute("INSERT OR REPLACE INTO ways_back VALUES (?, ?)", (host_id, to_json(record)))
     if record.is_back:
         unfinished_steps.resolve(db, host_id, unfinished_steps.RETURN_OLD_SYSTEM)
     else:
-        unfinished_steps.put(db, host_id, unfinished_steps.RETURN_OLD_SYSTEM, record.message)
+        step = unfinished_steps.RETURN_OLD_SYSTEM
+        holds.put(db, host_id, step, DISABLED, {record.node: ""})
+        ignored = ", ".join(
+            hold.subject for hold in holds.select(db, host_id=host_id, kind=IGNORED, step=step)
+        )
+        unfinished_steps.put(db, host_id, step, record.message + (ignored and f" HA ignores {ignored}."))
 
 
 def update(db: Db, host_id: HostId, *observations: Observation, **fields: Any) -> None:
@@ -78,5 +88,6 @@ def follow(db: Db, host_id: HostId, fact: Fact) -> None:
             departures.set_stage(db, record.operation_id, Stage.LEFT)
             message = hold_message(record.node.lower())
             unfinished_steps.put(db, host_id, unfinished_steps.RELEASE_GUESTS, message)
+            holds.put(db, host_id, unfinished_steps.RELEASE_GUESTS, NO_AUTOSTART, {record.node: ""})
     if fact in _END_THE_HOLD:
         unfinished_steps.resolve(db, host_id, unfinished_steps.RELEASE_GUESTS)

@@ -1,18 +1,18 @@
 """Disarms HA while a reboot costs the quorum. Otherwise its watchdog resets the nodes that stay."""
 
-from collections.abc import Iterator
 from contextlib import suppress
 
 import trio
 
 from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event
-from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete
+from provd.domain.errors import ClusterFailed, DeadlinePassed
 from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.host_os.apt.run import update_progress
 from provd.operations.context import Context
-from provd.operations.step import Step, Undo
+from provd.operations.holds import HoldKind
+from provd.operations.step import Step
 from provd.proxmox.read.cluster.fencing import Fencing
 from provd.store import unfinished_steps
 from provd.system.polling import Pauses
@@ -43,14 +43,12 @@ async def _wait_for_ha(context: Context, *, disarmed: bool) -> bool:
 async def _disarm(context: Context) -> str:
     """Disarm HA in the whole cluster if it is armed, and wait until it has released its watchdogs.
 
-    Arming it again becomes an unfinished step. HA that the owner has disarmed stays so. Raises
-    `DeadlinePassed`.
+    HA that the owner has disarmed stays so. Raises `DeadlinePassed`.
     """
     if await context.services.admin.fencing(context.node) is not Fencing.ARMED:
+        await HA_DISARMED.take(context, {})  # An earlier attempt may have disarmed it.
         return Idle("HA resets no node")
-    await context.mark_unfinished(
-        ARM_HA.name, "HA is disarmed in the whole cluster, so it recovers no guest."
-    )
+    await HA_DISARMED.take(context, {"cluster": "armed"})
     await context.services.admin.run(DISARM)
     await context.report(Event.OPERATION_WAITS, "waiting until HA has released its watchdogs")
     if not await _wait_for_ha(context, disarmed=True):
@@ -80,35 +78,23 @@ async def _arm(context: Context) -> str:
     return ""
 
 
-def _may_arm(context: Context) -> bool:
-    """Whether a clean-up should arm HA: provd has disarmed it, and no reboot of the node is under way."""
-    progress = update_progress(context)
-    return context.has_unfinished(ARM_HA.name) and (
-        progress.before_restart is None or context.has_done("wait_for_boot")
-    )
+def _keeps_disarmed(context: Context) -> str:
+    """Keep HA disarmed while the node may still go down."""
+    if update_progress(context).before_restart is None or context.has_done("wait_for_boot"):
+        return ""
+    return f"HA may stay disarmed until you repair {context.node}."
 
 
-async def _undo(context: Context) -> None:
-    """Arm HA again after a failure or cancellation, unless the node may still go down."""
-    if _may_arm(context):
-        with suppress(Incomplete):  # The step stays unfinished.
-            await _arm(context)
-            await context.resolve(ARM_HA.name)
-
-
-def _on_cancel(context: Context) -> Iterator[str]:
-    """Yield the sentence for the cancel dialog: whether HA is armed again, or may stay disarmed."""
-    if _may_arm(context):
-        yield "provd arms HA again."
-    elif context.has_unfinished(ARM_HA.name):
-        yield f"HA may stay disarmed until you repair {context.node}."
-
-
+HA_DISARMED = HoldKind(
+    name="ha_disarmed",
+    describe=lambda *_: "HA is disarmed in the whole cluster, so it recovers no guest.",
+    command=lambda *_: f"To arm HA, run `{ARM}` on a node with quorum",
+    release=lambda context, _: _arm(context),
+    step=unfinished_steps.ARM_HA,
+    on_cancel=lambda *_: "provd arms HA again.",
+    order=10,
+)
 DISARM_HA = Step(
-    name="disarm_ha",
-    title="Disarm HA for the time without quorum",
-    do=_disarm,
-    undo=Undo(_undo, 30),
-    on_cancel=_on_cancel,
+    name="disarm_ha", title="Disarm HA for the time without quorum", do=_disarm, keeps_holds=_keeps_disarmed
 )
 ARM_HA = Step(name=unfinished_steps.ARM_HA, title="Arm HA again", do=_arm)

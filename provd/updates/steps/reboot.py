@@ -159,12 +159,6 @@ def _restart_if_skipped(context: Context) -> str:
     return "" if context.has_done(WAIT_FOR_BOOT.name) else f"{context.node} may still reboot."
 
 
-def _restart_on_cancel(context: Context) -> Iterator[str]:
-    """Yield the cancel dialog's sentence that a shutdown of the node's guests goes on, if one has begun."""
-    if context.has_unfinished(shutdown.START_AGAIN.name):
-        yield f"{context.node} goes on to shut its guests down, and then starts them again."
-
-
 async def _wait_for_boot(context: Context) -> None:
     """Wait until the node answers with a new boot ID. A node that hangs may be reset once.
 
@@ -303,7 +297,6 @@ RESTART_NODE = Step(
     do=request_reboot,
     is_irreversible=True,
     undo=Undo(_undo_restart, OFFLINE_SECONDS + 5, if_skipped=_restart_if_skipped),
-    on_cancel=_restart_on_cancel,
 )
 WAIT_FOR_BOOT = Step(name="wait_for_boot", title="Wait until it has started", do=_wait_for_boot)
 CHECK_KERNEL = Step(name="check_kernel", title="Check its kernel", do=_check_kernel)

@@ -1,6 +1,6 @@
 """Decides whether a node reboots, and which steps that takes. `reboot.py` has the reboot itself."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from functools import partial
 
 from attrs import evolve
@@ -17,7 +17,7 @@ from provd.domain.operations import Guests, Outcome
 from provd.domain.updates.packages import Updates
 from provd.host_os.apt.run import update_progress
 from provd.operations.context import Context
-from provd.operations.step import Step, Undo
+from provd.operations.step import Step
 from provd.store import steps
 from provd.store.cluster import maintenance
 from provd.store.host_changes import Change
@@ -165,26 +165,15 @@ def _is_unverified(context: Context) -> bool:
     return is_changed and not context.has_done(VERIFY_NODE.name)
 
 
-async def _undo_maintenance(context: Context) -> str | None:
-    """End the HA maintenance after a failure or cancellation, and return what is left, if anything.
-
-    It does nothing if ending it has failed already, or if the node is unverified: HA must not move services
-    to a node that may be broken.
-    """
-    undo = guests.START_MAINTENANCE.undo
+def _keeps_maintenance(context: Context) -> str:
+    """Keep it if its end has failed already, or if HA would move services to a node that may be broken."""
     rows = context.store.read(lambda db: steps.of(db, context.operation.id))
     was_refused = any(
         row.name == guests.END_MAINTENANCE.name and row.outcome is Outcome.FAILED for row in rows
     )
-    return None if undo is None or was_refused or _is_unverified(context) else await undo.do(context)
-
-
-def _maintenance_on_cancel(context: Context) -> Iterator[str]:
-    """Yield the sentences for the cancel dialog: whether the node leaves HA maintenance or stays in it."""
-    if _is_unverified(context):
-        yield f"{context.node} stays in HA maintenance until you update or repair it."
-    else:
-        yield from guests.START_MAINTENANCE.on_cancel(context)
+    if was_refused or _is_unverified(context):
+        return f"{context.node} stays in HA maintenance until you update or repair it."
+    return ""
 
 
 EXPECT_RESTART = Step(
@@ -194,6 +183,4 @@ DECIDE_RESTART = Step(name="decide_restart", title="Check whether it needs a reb
 CHECK_RESTART = evolve(
     DECIDE_RESTART, title="Check that it can reboot", do=partial(_decide_reboot, anyway=True)
 )
-START_MAINTENANCE = evolve(
-    guests.START_MAINTENANCE, undo=Undo(_undo_maintenance, 15), on_cancel=_maintenance_on_cancel
-)
+START_MAINTENANCE = evolve(guests.START_MAINTENANCE, keeps_holds=_keeps_maintenance)

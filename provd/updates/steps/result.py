@@ -23,7 +23,7 @@ from provd.domain.updates.results import NOT_RECORDED, Interruption, UpdateResul
 from provd.host_os.apt.run import update_progress
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
-from provd.store import unfinished_steps
+from provd.store.guests import guests_away
 from provd.store.updates import results
 from provd.system.polling import Pauses
 from provd.updates.result.observe import observe_node
@@ -99,7 +99,7 @@ async def _note_state(context: Context) -> str:
     if (first := await _observe(context)) is None:
         return NOT_RECORDED
     guests = await _read(context, "guests", partial(_guests, context), READ_SECONDS)
-    away = context.store.read(lambda db: unfinished_steps.guests(db, context.host_id))
+    away = context.store.read(lambda db: guests_away.of(db, context.host_id))
     observed = Observations(
         node=context.node,
         run_name=context.run_name,

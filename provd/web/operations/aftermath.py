@@ -10,6 +10,7 @@ from attrs import frozen
 
 from provd.baremetal.progress.failures import RETRY, FailureReport
 from provd.baremetal.progress.timeline import MILESTONES, NO_DISK
+from provd.cluster.drain.away import GUESTS_AWAY
 from provd.domain.activity import Activity, Event
 from provd.domain.operations import BUILDS, BY_PROVD, TRAITS, Kind, Operation, Outcome
 from provd.provisioning.rebuild.failure import NOTHING_ERASED
@@ -111,9 +112,7 @@ def stop_report(
         left = [text for text in left if text not in passed]
     repeated = [*unfinished, f"{NOTHING_ERASED}."] if NO_DISK in left else unfinished
     evidence = [
-        text
-        for text in failure.evidence
-        if text not in repeated and not text.startswith(unfinished_steps.GUESTS_AWAY)
+        text for text in failure.evidence if text not in repeated and not text.startswith(GUESTS_AWAY)
     ]
     current = about_erasing(evidence) if since.has_changed else evidence
     return StopReport(

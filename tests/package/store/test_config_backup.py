@@ -8,6 +8,7 @@ from provd.domain.cluster.config_backup import ClusterEntry, NodeFacts
 from provd.domain.hosts import HostOptions, Mac
 from provd.store import hosts, unfinished_steps
 from provd.store.database import migrate, migrations, now
+from provd.store.guests import guests_away
 from provd.store.host_os import config_backup
 from provd.system.keys import Seal
 
@@ -67,4 +68,4 @@ def test_the_update_moves_the_facts_of_failed_rebuilds_to_their_host():
         assert pinned.facts.membership == ClusterEntry(nodeid=9, votes=2)
         assert SEAL.open(*config_backup.sealed_archive(db, pinned.id)) == b"files"
         assert unfinished_steps.steps(db, 1) == {"return_guests", "end_maintenance", "start_ceph"}
-        assert unfinished_steps.guests(db, 1) == {101: True}
+        assert {vmid: away.may_restart for vmid, away in guests_away.of(db, 1).items()} == {101: True}

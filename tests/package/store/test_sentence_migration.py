@@ -12,7 +12,7 @@ from provd.domain.disks.contents import CEPH, LUKS, LVM, NOTHING, RUNNING_SYSTEM
 from provd.domain.disks.kept import NewSystem
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.updates.versions import Lag
-from provd.store import hosts, unfinished_steps
+from provd.store import holds, hosts, unfinished_steps
 from provd.store.admin import self_backup
 from provd.store.baremetal import disk_selections
 from provd.store.database import migrate, migrations, now, timestamp
@@ -53,7 +53,7 @@ def test_guests_that_have_to_start(db, message, unfinished_work):
     insert(db, "leftovers", host_id=1, step="start_guests", message=message, failure="Guest 7 failed: 8, 9.")
     before = unfinished_steps.of(db, 1)
     migrate(db, migrations())
-    assert unfinished_steps.unfinished_guests(db, 1, "start_guests") == unfinished_work
+    assert {hold.subject for hold in holds.select(db, step="start_guests")} == {*unfinished_work}
     assert unfinished_steps.of(db, 1) == before
 
 

@@ -14,7 +14,13 @@ from deploy.lab.homelab import CLUSTER_IP
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk
 from deploy.lab.machine.machine import Phase
+from provd.cluster.guests.temporary_options import OPTION
 from provd.domain.activity import Event
+from provd.domain.cluster.temporary_options import TemporaryOption
+from provd.domain.hosts import HostOptions, Mac
+from provd.store import hosts
+from provd.store.database import now
+from provd.store.json_columns import to_json
 from scenarios.cluster.connecting import CONNECTION, access_in, connect, hosts_of
 from scenarios.cluster.connecting import unconnected as unconnected
 from support.daemon.command import provd
@@ -322,9 +328,12 @@ async def test_a_disconnection_names_the_temporary_changes_that_stay(unconnected
     with closing(sqlite3.connect(world.database)) as db, db:
         record = json.dumps({"vmid": 100, "settings": {}, "jobs": [job]})
         db.execute("INSERT INTO paused_replication VALUES (100, ?)", [record])
-        db.execute("INSERT INTO temporary_options VALUES (100, 'mp0', 'backup', '0', '1')")
+        db.row_factory = sqlite3.Row
+        host = hosts.register(db, "pve9", Mac("02:00:00:00:00:09"), "nuc", HostOptions(), now())
+        option = to_json(TemporaryOption("mp0", "backup", "0", "1"))
+        OPTION.put(db, host.id, {"100 mp0 backup": option}, "options_100")
     await world.start()
     said = (await provd("cluster", "disconnect", "--yes", config=world.lab.configuration)).err
     assert "guest 100 to pve3 stays paused" in said
     assert re.search(r"(Guest|CT) 100( \(\w+\))? may still have backup=0 in mp0", said)
-    assert world.rows("SELECT * FROM temporary_options") == []
+    assert world.rows("SELECT * FROM holds") == []

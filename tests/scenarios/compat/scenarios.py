@@ -203,6 +203,12 @@ def keep_installation(world, machine, name):
     snapshots.save(OUT / f"installation-{name}.yaml", files, world.lab.directory)
 
 
+def guests_away(world):
+    """Return the condition that the release has recorded a guest that it migrates."""
+    tables = world.rows("SELECT name FROM sqlite_master WHERE name IN ('moved_guests', 'guests_away')")
+    return tables[0][0] if tables else "holds WHERE kind = 'guest_away'"
+
+
 def set_fault(world, name, value):
     with world.cluster.edit() as state:
         setattr(state.faults, name, value)
@@ -233,8 +239,7 @@ async def rebuild():
             state.guests.append(Guest(vmid=100, node="pve3"))
         set_fault(world, "lock_busy", True)
         operation = await world.rebuild(host, drain=True)
-        moved = world.rows("SELECT name FROM sqlite_master WHERE name IN ('moved_guests', 'guests_away')")
-        await take(world, "stopped/rebuild-draining", moved[0][0])
+        await take(world, "stopped/rebuild-draining", guests_away(world))
         await take(world, "stopped/rebuild-pxe_ready", "hosts WHERE state = 'pxe_ready'")
         set_fault(world, "lock_busy", False)
         for state in ("pxe_booted", "installing", "installed", "first_boot", "joining"):
@@ -438,7 +443,7 @@ async def update_and_maintenance():
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3"))
         await world.until_over(await world.call("POST", "/api/hosts/1/maintenance", {}, expect=202))
-        await take(world, "stopped/maintenance", "guests_away")
+        await take(world, "stopped/maintenance", guests_away(world))
         operation = await world.call("DELETE", "/api/hosts/1/maintenance", expect=202)
         await take(world, "stopped/maintenance-ending")
         await world.until_over(operation)

@@ -4,6 +4,7 @@ import json
 import re
 import sqlite3
 from contextlib import closing
+from importlib import import_module
 from unittest.mock import patch
 
 import pytest
@@ -316,6 +317,8 @@ async def test_what_0_7_0_has_recorded_is_protected_and_gets_its_jobs_back(tmp_p
                     "INSERT INTO rescued_guests VALUES (1, 100, ?)",
                     [json.dumps(guest | {"volumes": [volume]})],
                 )
+            if stage == "returning":
+                import_module("provd.store.migrations.0105_holds").pause_removed_job(db, 1, guest)
         lab.world.judge.consent.is_state_inherited = True
         await lab.world.start()
         if stage != "returned":

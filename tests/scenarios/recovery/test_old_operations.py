@@ -93,7 +93,7 @@ async def test_each_old_state_of_a_rebuild_is_compared_with_the_cluster(tmp_path
         # The guest has moved since.
         await start_with(world, early)
         await world.call("POST", RESUME)
-        assert world.rows("SELECT vmid FROM guests_away") == [(101,)]
+        assert world.rows("SELECT subject FROM holds WHERE kind = 'guest_away'") == [("101",)]
         await world.hold_at(machine, host, State.PXE_READY)
         await reached(orders[2])
         await world.power_off(machine)

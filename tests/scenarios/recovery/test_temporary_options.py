@@ -1,9 +1,9 @@
 """A node dies while provd has changed an option of its guest. The judge checks that none stays unlisted."""
 
+import json
 import sqlite3
 from contextlib import AsyncExitStack, asynccontextmanager, closing
 from functools import partial
-from importlib.resources import files
 
 import pytest
 
@@ -40,11 +40,13 @@ async def in_final_backup(tmp_path):
 
 
 async def update_from_070(world):
-    """That release ran the same script and stored the same guests, but had no table of options."""
+    """That release ran the same script, but stored no option. The migrations give its guest this hold."""
     await world.kill()
-    with closing(sqlite3.connect(world.database)) as db:
-        db.executescript("DROP TABLE temporary_options; DELETE FROM leftovers WHERE step GLOB 'options_*'")
-        db.executescript(files("provd.store").joinpath("migrations/0082_temporary_options.sql").read_text())
+    option = json.dumps({"key": "a volume", "name": "backup", "value": "0", "original": None})
+    with closing(sqlite3.connect(world.database)) as db, db:
+        db.execute(
+            "UPDATE holds SET subject = '100 a volume backup', original = ? WHERE kind = 'option'", [option]
+        )
     await world.start()
 
 

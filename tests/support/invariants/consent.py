@@ -12,10 +12,9 @@ CLUSTER = 0
 _OPERATIONS = "SELECT max(id), count(*) FILTER (WHERE outcome IS NULL) FROM operations"
 _UNFINISHED = f"""
     SELECT vmid FROM paused_replication
-    UNION SELECT vmid FROM temporary_options
+    UNION SELECT CAST(subject AS INTEGER) FROM holds WHERE kind IN ('option', 'job_suspended')
     UNION SELECT vmid FROM rescued_guests, json_each(record, '$.volumes')
           WHERE json_extract(value, '$.is_protected') IS NOT 1
-    UNION SELECT CAST(job AS INTEGER) FROM suspended_jobs
     UNION SELECT json_extract(test, '$.vm.vmid') FROM selftests WHERE NOT is_gone
     UNION SELECT {CLUSTER} FROM leftovers
           WHERE step IN ('arm_ha', 'end_maintenance', 'restore_votes', 'return_old_system')

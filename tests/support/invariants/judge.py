@@ -13,6 +13,7 @@ from deploy.lab.runtime import true_time
 from support.invariants.consent import ConsentRule
 from support.invariants.data import DataRule
 from support.invariants.disks import DiskRule
+from support.invariants.holds import HoldRule
 from support.invariants.owner_files import OwnerFilesRule
 from support.invariants.pools import PoolRule
 from support.invariants.quorum import QuorumRule
@@ -32,6 +33,7 @@ class Judge:
         self.disks = DiskRule(rows)
         self._owner_files = OwnerFilesRule(rows)
         self._undo = UndoRule(rows)
+        self._holds = HoldRule(rows)
         self.consent = ConsentRule(rows, cluster.pve)
         self._pools = PoolRule()
         self._way_back = WayBackRule(rows)
@@ -106,6 +108,7 @@ class Judge:
         unasked = self.consent.unasked_changes(state, is_by_provd=is_by_provd, is_provd_running=is_running)
         self._note([*unasked, *self._pools.overfilled(state, is_by_provd=is_by_provd)], cause)
         self._note(self._way_back.removals(state, is_by_provd=is_by_provd and is_running), cause)
+        self._note(self._holds.unrecorded(state, is_by_provd=is_by_provd and is_running), cause)
 
     def _is_by_provd(self, state, cause):
         if _API_REQUEST.match(cause):

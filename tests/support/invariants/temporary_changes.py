@@ -8,7 +8,6 @@ from deploy.lab.cluster.storage import contents, transfers
 _LISTED = """
     SELECT step || ' ' || message || ' ' || failure FROM leftovers
     UNION ALL SELECT 'guest task ' || vmid FROM guest_tasks
-    UNION ALL SELECT 'return of ' || vmid || ' ' || json_extract(record, '$.owed') FROM rescued_guests
     UNION ALL SELECT message FROM activity JOIN operations ON operations.id = operation_id
                WHERE kind = 'decommission' AND message LIKE '%pvesr delete%'
 """
@@ -135,8 +134,7 @@ def _settings(state):
     jobs = Counter(job.guest for job in state.replication if not (job.disable or job.removal))
     for guest in state.guests:
         yield _job_count(guest.vmid), jobs[guest.vmid]
-        # A restore sets the configuration aside. The record of a rescue does not list that.
-        pattern = rf"(?m)^(?!return of).*\b{guest.vmid}\b"
+        pattern = rf"\b{guest.vmid}\b"  # A restore sets the configuration aside.
         has_drive = any(map(_DRIVE.fullmatch, guest.config))
         yield (f"whether the configuration of {guest.vmid} has a drive", pattern), has_drive
         for key, line in guest.config.items():

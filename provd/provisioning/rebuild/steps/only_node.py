@@ -11,14 +11,14 @@ from provd.baremetal.boot_steps import offer_installer
 from provd.cluster.final_backup.back_up import require_guests_off
 from provd.cluster.last_node.steps import old_system_runs
 from provd.cluster.ok_to_stop.gate import SAVE_CLUSTER, Gate
-from provd.cluster.way_back import disable, enable
+from provd.cluster.way_back import disable
 from provd.cluster.way_back.record import own_record
 from provd.domain.errors import CannotInstall
 from provd.domain.lifecycle import ANSWERED, State
 from provd.domain.operations import Stage
 from provd.domain.recovery.last_node import Revival
 from provd.operations.context import Context
-from provd.operations.step import Step, Undo
+from provd.operations.step import Step
 from provd.provisioning.preflight.last_check import LastCheck
 from provd.provisioning.rebuild.options import is_only_node
 from provd.provisioning.rebuild.steps.last_state import save_last_state
@@ -64,12 +64,6 @@ async def _reboot(context: Context) -> None:
         await disable.reboot(context)
 
 
-async def _undo(context: Context) -> None:
-    """Release the guests of an old system that still runs, so that the earlier steps can be undone on it."""
-    if (record := own_record(context)) is not None:
-        await enable.undo(context, record)
-
-
 def advice_after_failure(context: Context) -> Iterator[str]:
     """Yield the advice on how to continue after the rebuild of the only node has failed or was cancelled."""
     name = context.operation.hostname
@@ -95,7 +89,6 @@ RELEASE = Step(
     title="Save and verify the cluster's configuration",
     do=_release,
     when=is_only_node,
-    undo=Undo(_undo, enable.UNDO_SECONDS + 5),
-    on_cancel=lambda context: list(enable.on_cancel(context)) or advice_after_failure(context),
+    on_cancel=lambda context: () if own_record(context) else advice_after_failure(context),
 )
 RESTART = Step(name="restart_only_node", title="Reboot", do=_reboot, is_irreversible=True, when=RELEASE.when)

@@ -13,8 +13,7 @@ from package.provisioning.resume.recorded_rebuilds import admin as admin
 from package.web.page_lab import host_in, register
 from provd.admin.self_backup.file_format import file_name
 from provd.admin.self_backup.write import BackupWriter
-from provd.cluster.ceph.steps import END_NOOUT, NOOUT_IS_SET, STOP_CEPH
-from provd.cluster.drain.steps import START_MAINTENANCE
+from provd.cluster.ceph.steps import NOOUT, STOP_CEPH
 from provd.cluster.leave.steps import RELEASE
 from provd.domain.activity import Event
 from provd.domain.errors import Conflict, Reason, SshFailed, Superseded
@@ -55,12 +54,13 @@ async def test_the_pause_by_a_restore_is_remembered(parts, about_to_join):
 
 
 async def test_a_superseded_provd_only_names_what_is_left(parts, monkeypatch):
-    monkeypatch.setattr("provd.operations.sequence._undo", undo := AsyncMock(return_value=None))
+    monkeypatch.setattr("provd.operations.undo.undo", undo := AsyncMock(return_value=[]))
     operation = await recorded(parts, Kind.REBUILD, Stage.RELEASED)
-    names = ["snapshot", *(step.name for step in (START_MAINTENANCE, STOP_CEPH, RELEASE, JOIN))]
+    names = ["snapshot", *(step.name for step in (STOP_CEPH, RELEASE, JOIN))]
     rows = [StepRow(name=name, title="", phase="", started_at=now()) for name in names]
     await parts.store.write(lambda db: steps.put(db, operation.id, rows))
-    await parts.sequencer.services.context(operation).mark_unfinished(END_NOOUT.name, NOOUT_IS_SET)
+    await NOOUT.take(parts.sequencer.services.context(operation), {"pve1": ""})
+    await parts.store.write(lambda db: db.execute("UPDATE holds SET taken_in = ?", [STOP_CEPH.name]))
     await parts.operations.pause("a test")
     parts.app_state.authority = NotYetKnown()
     left = str(await parts.sequencer.undo(operation, Outcome.CANCELLED, Reason("cancelled")))

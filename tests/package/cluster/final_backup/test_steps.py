@@ -7,7 +7,7 @@ import pytest
 from attrs import evolve
 
 from package.operations.step_lab import FakeServices
-from provd.cluster.final_backup import back_up, commands, restore
+from provd.cluster.final_backup import back_up, commands, hold, restore
 from provd.cluster.final_backup.back_up import require_guests_off
 from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.way_back import disable
@@ -142,13 +142,17 @@ async def test_a_node_that_could_still_start_its_guests_does_not_wait_for_the_in
         await disable.DISABLE_AND_REBOOT.do(context)
 
 
-@pytest.mark.parametrize("step", [back_up.BACK_UP_GUESTS.undo.do, restore.BRING_BACK.do])
+@pytest.mark.parametrize(
+    "step", [lambda context: hold.FINAL_BACKUP.release(context, Mock()), restore.BRING_BACK.do]
+)
 async def test_a_backup_that_is_not_restored_is_named_before_provd_forgets_it(context, monkeypatch, step):
     """The rebuild is cancelled, or the node comes back without the guest."""
     nothing = AsyncMock(return_value=[])
     backups = Mock(settled_recoveries=nothing, carry_out_in_order=nothing, chosen_orders=lambda _: [])
     monkeypatch.setattr(restore, "restore_steps", backups)
-    context.store.read = lambda _: []
+    monkeypatch.setattr(hold, "commands", context.answers)
+    monkeypatch.setattr(hold, "temporary_options", AsyncMock())
+    context.store.read = lambda _: [] if step is restore.BRING_BACK.do else context.saved
     context.answers.resume.return_value = {}
     context.report.reset_mock()
     await step(context)
@@ -218,8 +222,8 @@ async def test_the_node_refuses_a_guest_that_runs_on_and_an_exclusion_from_after
 @pytest.mark.parametrize(("status", "backup"), [("running", ""), ("unknown", "nas:a")])
 def test_a_guest_that_runs_again_gets_no_restore(db, status, backup):
     host = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "nuc", HostOptions(), now())
-    final_backup.put(db, host.id, evolve(PLANNED, backup="nas:a"))
-    final_backup.forget_outdated(db, [Guest(vmid=100, kind="lxc", node="pve3", name="", status=status)])
+    hold.put(db, host.id, evolve(PLANNED, backup="nas:a"))
+    hold.forget_outdated(db, [Guest(vmid=100, kind="lxc", node="pve3", name="", status=status)])
     assert final_backup.of(db, host.id)[100].backup == backup
 
 

@@ -11,6 +11,7 @@ from package.cluster.dead_node.dead_node_lab import SAVED, VM
 from package.cluster.dead_node.dead_node_lab import lab as lab
 from package.operations.step_lab import context_on
 from package.provisioning.preflight.rebuild_facts import cluster
+from provd.cluster.final_backup import hold
 from provd.cluster.guests import actions
 from provd.cluster.guests.backup_age import require_planned_age, warn_of_unread_storages
 from provd.cluster.guests.restore_steps import chosen_orders
@@ -22,7 +23,6 @@ from provd.domain.guests.guest_orders import finding_of
 from provd.domain.operations import Kind
 from provd.domain.recovery.replace import GuestRestore, Replacement, SeenReplica, ShownBackup
 from provd.store.database import now
-from provd.store.guests import final_backup
 from provd.store.recovery import replace
 
 SHOWN = datetime(2026, 1, 1, tzinfo=UTC)
@@ -120,7 +120,7 @@ async def test_a_newer_replica_only_stops_a_restore_if_the_plan_has_missed_it(pa
 async def test_only_a_final_backup_is_restored_despite_a_missed_replica(parts, final, stops):
     context = await replacement(parts, shown=ShownBackup("nas:shown", int(SHOWN.timestamp()), 0))
     backed_up = BackedUpGuest(vmid=100, kind="qemu", backup=final)
-    await parts.store.write(lambda db: final_backup.put(db, context.host_id, backed_up))
+    await parts.store.write(lambda db: hold.put(db, context.host_id, backed_up))
     found = evolve(REPLICATED, is_backup_chosen=True)
     with pytest.raises(ClusterFailed, match="replica is newer") if stops else nullcontext():
         require_planned_age(context, found, found.backup)
@@ -185,5 +185,5 @@ async def test_the_later_of_a_final_backup_and_a_replacement_names_the_backup(
     final = BackedUpGuest(
         vmid=100, kind="qemu", backup="nas:final", backed_up_in=f"{context.operation.id + operations_later}-0"
     )
-    await parts.store.write(lambda db: final_backup.put(db, context.host_id, final))
+    await parts.store.write(lambda db: hold.put(db, context.host_id, final))
     assert [order.backup for order in chosen_orders(context)] == [chosen]

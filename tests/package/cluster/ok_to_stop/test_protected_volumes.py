@@ -15,6 +15,7 @@ from provd.cluster.ok_to_stop import protected_volumes
 from provd.cluster.ok_to_stop.gate import Gate
 from provd.cluster.ok_to_stop.reader import StopFactsReader
 from provd.cluster.ok_to_stop.unavailable import Away
+from provd.cluster.replication.steps import JOB_SUSPENDED
 from provd.domain.cluster.cluster import HaService, ReplicationJob
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.migration import Affinity
@@ -64,10 +65,10 @@ async def test_the_check_does_not_promise_to_complete_a_disabled_job(read):
 def test_the_record_of_release_0_6_counts_and_a_suspended_job_stays_disabled(db):
     host = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "nuc", HostOptions(), now())
     unfinished_steps.put(db, host.id, "replication_100", "")
-    unfinished_steps.put_jobs(db, host.id, ["101-0", "102-0"])
+    JOB_SUSPENDED.put(db, host.id, {"101-0": "enabled", "102-0": "enabled"})
     unfinished_steps.list_paused_replication(db, host.id, 101, ["101-0"], "")
     assert [copy.vmid for copy in protected_volumes.copies_on("pve3", None, Away.read(db))] == [100, 101]
-    assert unfinished_steps.jobs(db, host.id) == ["102-0"]
+    assert unfinished_steps.suspended_jobs(db) == {"102-0"}
 
 
 @pytest.mark.parametrize(("displaced", "priorities"), [({100}, {}), (set(), {"pve3": 2, "pve1": 1})])

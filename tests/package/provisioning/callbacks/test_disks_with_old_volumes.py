@@ -7,6 +7,7 @@ import pytest
 from attrs import evolve
 
 from package.provisioning.callbacks.disk_questions import DATA, PHOTOS, SECOND_HAND, question
+from provd.cluster.final_backup import hold
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import LVM, Content
 from provd.domain.disks.selection import DiskList, DiskSelection
@@ -17,7 +18,6 @@ from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.recovery.failback.choices import discard
 from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections
-from provd.store.guests import final_backup
 
 
 @pytest.mark.parametrize(
@@ -38,7 +38,7 @@ async def test_a_data_disk_is_refused_while_a_guest_sits_out(store):
     app_state, operation, reports = await question(store, None, system)
     await app_state.change(lambda change: discard(change, operation.host_id, [PHOTOS.name], "a test"))
     await app_state.change(
-        lambda change: final_backup.put(change.db, operation.host_id, BackedUpGuest(vmid=102, kind="lxc"))
+        lambda change: hold.put(change.db, operation.host_id, BackedUpGuest(vmid=102, kind="lxc"))
     )
     with pytest.raises(Conflict, match="guests: guest 102"):
         await reports.select(operation.id, "pve3", [DATA.serial], "a test")

@@ -5,6 +5,7 @@ from functools import partial
 import pytest
 
 from package.web.page_lab import Page, active, end, get, host_in, html
+from provd.cluster.drain.away import put_guest
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Reason
 from provd.domain.lifecycle import Fact, State
@@ -26,7 +27,7 @@ async def stopped(parts, outcome=Outcome.FAILED, cause="no answer", name="pve1")
 
     def stop(change):
         unfinished_steps.put(change.db, host.id, "end_maintenance", LEFT)
-        unfinished_steps.put_guest(change.db, host.id, 111, "pve2", may_restart=False)
+        put_guest(change.db, host.id, 111, "pve2", may_restart=False)
         messages = [step.message for step in unfinished_steps.of(change.db, host.id)]
         end(change, operation, outcome, Reason(cause, messages, [ADVICE]))
 

@@ -1,0 +1,65 @@
+"""The hold on a guest that provd has migrated off its node."""
+
+from functools import partial
+
+from provd.domain.hosts import HostId
+from provd.operations.context import Context
+from provd.operations.holds import HoldKind, Holds
+from provd.store import unfinished_steps
+from provd.store.database import Db
+from provd.store.guests import guests_away, known_guests
+from provd.store.guests.guests_away import Away
+from provd.store.json_columns import to_json
+
+GUESTS_AWAY = "Its guests are on other nodes"
+"""How the message of its unfinished step begins."""
+_MIGRATE_OPTIONS = {"qemu": "--online 1 --with-local-disks 1", "lxc": "--restart 1"}
+
+
+def put_guest(db: Db, host_id: HostId, vmid: int, node: str, *, may_restart: bool) -> None:
+    """Record that a guest of the host is on `node`, or on its way if that is empty, and has to return."""
+    GUEST_AWAY.put(db, host_id, {str(vmid): to_json(Away(node, may_restart))}, replaces=True)
+
+
+def forget_guest(db: Db, host_id: HostId, vmid: int) -> None:
+    GUEST_AWAY.drop(db, host_id, [str(vmid)])
+
+
+def _describe(db: Db, held: Holds) -> str:
+    label = partial(known_guests.label, db)
+    places = ", ".join(
+        f"{label(vmid)} on {away.node}" if away.node else f"possibly {label(vmid)}"
+        for vmid, away in guests_away.of(db, held.host_id).items()
+    )
+    return f"{GUESTS_AWAY}: {places}."
+
+
+def _command(db: Db, held: Holds) -> str:
+    """Return the migration of each guest that was last seen on another node."""
+    places = guests_away.of(db, held.host_id)
+    migrations = "; ".join(
+        f"pvesh create /nodes/{node}/{guest.kind}/{guest.vmid}/migrate --target {held.node} "
+        + _MIGRATE_OPTIONS[guest.kind]
+        for guest in known_guests.everyone(db)
+        if guest.vmid in places and (node := places[guest.vmid].node or guest.node) != held.node
+    )
+    return migrations and f"To migrate its guests back, run `{migrations}`"
+
+
+def _on_cancel(context: Context, held: Holds) -> str:
+    if context.awaits_old_system:  # They return with that.
+        return ""
+    places = context.store.read(lambda db: _describe(db, held))
+    return f"{places} They stay there until you repair or rebuild {held.node}."
+
+
+GUEST_AWAY = HoldKind(
+    name=guests_away.KIND,
+    describe=_describe,
+    command=_command,
+    release=None,
+    step=unfinished_steps.RETURN_GUESTS,
+    needs_node=True,
+    on_cancel=_on_cancel,
+    order=90,
+)
