@@ -67,7 +67,7 @@ class HoldKind:
     step: str = ""
     """The step of `REPAIRS` that resolves them. Without one, a repair calls `release`."""
     seconds: float = 30
-    """The time limit of `release` after a failure."""
+    """The time limit of `release`."""
     needs_node: bool = False
     """Whether `release` and `command` only work while the cluster has the node with its old system."""
     command_without_node: Callable[[Db, Holds], str] | None = None

@@ -1,7 +1,9 @@
 """The step of a repair that releases the holds which have no step of their own."""
 
+import trio
+
 from provd.domain.activity import Event
-from provd.domain.errors import ClusterFailed, Incomplete, SshFailed
+from provd.domain.errors import OutsideFailed
 from provd.operations import holds
 from provd.operations.context import Context
 from provd.operations.step import Step
@@ -19,9 +21,10 @@ async def _release(context: Context) -> None:
         held = waiting[0]
         tried.add(held.step)
         try:
-            await holds.release(context, held)
-        except (ClusterFailed, SshFailed, Incomplete) as exc:
-            problems.append(str(exc) or f"it is too early for {held.step}")
+            with trio.fail_after(held.kind.seconds):
+                await holds.release(context, held)
+        except (OutsideFailed, trio.TooSlowError) as exc:
+            problems.append(str(exc) or f"{held.step} was not undone in time")
     if problems:
         raise context.incomplete(Event.CLUSTER_UNDO, "; ".join(problems))
 

@@ -39,7 +39,7 @@ class HoldRule:
 
 
 def _values(state):
-    """Yield the kind, subject and guest of each possible hold, and a value that is true while it is in force."""
+    """Yield the kind, subject and guest of each possible hold, and a value that is true while it applies."""
     yield ("ha_disarmed", "cluster", None), bool(state.ha_disarmed)
     for node in state.nodes:
         yield ("maintenance", node, None), node in state.ha_maintenance
