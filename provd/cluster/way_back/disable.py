@@ -167,7 +167,10 @@ async def _note_disabled(context: Context, system: System) -> None:
 
 async def _disarm(context: Context, session: Session) -> Completed:
     await update(context, Observation.DISABLE_BEGINS)
-    return await _unless_enabled(context, session.run, "disable", disarm_command())
+    done = await _unless_enabled(context, session.run, "disable", disarm_command())
+    if done.exit_status != 0:  # It may have failed before its check.
+        await _read_unused(context)
+    return done
 
 
 async def _disable(context: Context) -> bool:
