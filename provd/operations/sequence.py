@@ -63,7 +63,7 @@ class Sequencer:
         started = self._to_undo(operation)
         skipped = [step for step in started if undo.is_forbidden(context, step)]
         effects = [text for step in started if step not in skipped for text in undo.effects(context, step)]
-        return [*undo.left_by(context, skipped), *filter(None, effects)]
+        return [*undo.left_by(context, skipped), *dict.fromkeys(filter(None, effects))]
 
     async def run(self, operation: Operation) -> Reason | None:
         """Run the operation's remaining steps. Return a reason if some were incomplete or warn, or else None.
@@ -248,7 +248,7 @@ def _finish(
     steps.start_next(db, operation.id, change.at)
     if outcome is Outcome.DONE:
         unfinished_steps.resolve(db, context.host_id, step.name)
-    else:
+    elif step.stays_unfinished:
         failure = failure_message(step.title, detail)
         unfinished_steps.put_failure(db, context.host_id, step.name, failure, operation.id)
     if step.commits is not None:

@@ -76,6 +76,8 @@ class Step:
     """Returns the sentences for the cancel dialog: what is undone, and what stays."""
     keeps_holds: Callable[[Context], str] = lambda _: ""
     """Returns a sentence for the cancel dialog if it is not safe to release the holds that it has taken."""
+    stays_unfinished: bool = True
+    """Whether the host lists it after `Incomplete`. False if other unfinished steps say what is left."""
     keeps_login: bool = False
     """Whether `context.run` uses a kept SSH login, also that of the step before.
 

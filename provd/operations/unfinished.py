@@ -88,7 +88,10 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
     if any(held.step == step and not held.kind.can_dismiss for held in holds.of_host(change.db, host_id)):
         raise Conflict(
             f"provd has not seen that its change on {host.hostname} is undone.",
-            advice=[messages[step], "If provd no longer manages it, remove the host."],
+            advice=[
+                messages[step],
+                f"Run `provd host repair {host.hostname}`. If provd no longer manages it, remove the host.",
+            ],
         )
     is_disabled = record is not None and (record.state is OldSystem.DISABLED or record.state.is_halfway)
     if step == unfinished_steps.RETURN_OLD_SYSTEM and is_disabled:

@@ -11,6 +11,9 @@ from provd.domain.hosts import HostId, OperationId
 from provd.store.database import Db
 from provd.store.rows import from_row
 
+OPTION = "option"
+"""The kind of a temporary option of a guest's volume."""
+
 
 @frozen(kw_only=True)
 class Hold:
@@ -68,4 +71,13 @@ def delete(db: Db, gone: Iterable[Hold]) -> None:
     db.executemany(
         "DELETE FROM holds WHERE host_id = ? AND step = ? AND kind = ? AND subject = ?",
         [(hold.host_id, hold.step, hold.kind, hold.subject) for hold in gone],
+    )
+
+
+def pass_on_options(db: Db, host_id: HostId) -> None:
+    """List the temporary options of guests on another host, because these guests can outlive this one."""
+    db.execute(
+        """UPDATE OR IGNORE leftovers SET host_id = coalesce((SELECT min(id) FROM hosts WHERE id != ?1), ?1)
+            WHERE host_id = ?1 AND step IN (SELECT step FROM holds WHERE kind = ?2)""",
+        (host_id, OPTION),
     )

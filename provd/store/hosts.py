@@ -25,6 +25,7 @@ from provd.domain.hosts import (
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.domain.provisioning.declared_options import learned_from, machine_part
 from provd.domain.provisioning.layout import Layout
+from provd.store import holds
 from provd.store.database import ROWS_KNOWN, Db, timestamp
 from provd.store.host_options import options_from_json, options_to_json
 from provd.store.json_columns import from_json, to_json
@@ -282,6 +283,7 @@ def host_keys(db: Db, host_id: HostId) -> tuple[str, ...]:
 
 def remove(db: Db, host_id: HostId) -> None:
     """Delete a host with all its rows. `removed_hosts.remove` keeps its saved files."""
+    holds.pass_on_options(db, host_id)
     db.execute("DELETE FROM hosts WHERE id = ?", (host_id,))
 
 

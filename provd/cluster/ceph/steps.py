@@ -8,6 +8,7 @@ from provd.cluster.ok_to_stop.unavailable import earlier_ceph_operation
 from provd.domain.activity import Event
 from provd.domain.cluster.config_backup import CephServices
 from provd.domain.errors import ClusterFailed, Incomplete, ProfileFailed
+from provd.domain.hosts import HostId
 from provd.host_os.ceph import osds as ceph
 from provd.host_os.ceph.health import until_healthy
 from provd.host_os.config_backup.read.read_node import SystemReader
@@ -16,6 +17,8 @@ from provd.host_os.profile.steps import ceph_step
 from provd.operations.context import Context
 from provd.operations.holds import HoldKind, Holds
 from provd.operations.step import Step
+from provd.store import holds, unfinished_steps
+from provd.store.database import Db
 
 
 async def _services(context: Context) -> CephServices:
@@ -66,6 +69,12 @@ async def _end_noout(context: Context) -> None:
     await context.report(
         Event.CLUSTER_UNDO, f"Ceph replaces the data of {context.node} if its OSDs stay away"
     )
+
+
+def note_lost_services(db: Db, host_id: HostId, node: str) -> None:
+    """Record that the Ceph services of a node that is dead or gone have to come back. No undo starts them."""
+    holds.put(db, host_id, CEPH_STOPPED.step, CEPH_STOPPED.name, {node: ""})
+    unfinished_steps.put(db, host_id, CEPH_STOPPED.step, "Its Ceph services are not running.")
 
 
 async def _create_daemons(context: Context, _: Holds) -> None:

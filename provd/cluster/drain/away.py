@@ -10,6 +10,7 @@ from provd.store.database import Db
 from provd.store.guests import guests_away, known_guests
 from provd.store.guests.guests_away import Away
 from provd.store.json_columns import to_json
+from provd.store.recovery import failback
 
 GUESTS_AWAY = "Its guests are on other nodes"
 """How the message of its unfinished step begins."""
@@ -35,15 +36,25 @@ def _describe(db: Db, held: Holds) -> str:
 
 
 def _command(db: Db, held: Holds) -> str:
-    """Return the migration of each guest that was last seen on another node."""
+    """Return the migration of each guest that was last seen on another node, unless that may cost data."""
     places = guests_away.of(db, held.host_id)
-    migrations = "; ".join(
+    paused = {vmid for _, vmid in unfinished_steps.guests_with_paused_replication(db)}
+    at_risk = places.keys() & {*paused, *(old.guest.vmid for old in failback.old_volumes(db, held.host_id))}
+    sentences = []
+    if migrations := "; ".join(
         f"pvesh create /nodes/{node}/{guest.kind}/{guest.vmid}/migrate --target {held.node} "
         + _MIGRATE_OPTIONS[guest.kind]
         for guest in known_guests.everyone(db)
-        if guest.vmid in places and (node := places[guest.vmid].node or guest.node) != held.node
-    )
-    return migrations and f"To migrate its guests back, run `{migrations}`"
+        if guest.vmid in places.keys() - at_risk
+        and (node := places[guest.vmid].node or guest.node) != held.node
+    ):
+        sentences.append(f"To migrate its guests back, run `{migrations}`")
+    if at_risk:
+        sentences.append(
+            f"Save the old volumes of {known_guests.labels(db, at_risk)} on {held.node} before a migration, "
+            "which can overwrite them"
+        )
+    return ". ".join(sentences)
 
 
 def _on_cancel(context: Context, held: Holds) -> str:

@@ -169,6 +169,12 @@ async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
     return [f"{labels[vmid]} did not start: {errors.get(vmid, 'see its task log')}" for vmid in sorted(off)]
 
 
+def _stopped_on_cancel(context: Context, held: Holds) -> str:
+    if context.plans("restart_member"):
+        return f"{held.node} goes on to shut its guests down, and then starts them again."
+    return f"The guests that were shut down stay off until you repair {held.node}."
+
+
 HA_IGNORED = HoldKind(
     name=way_back.IGNORED,
     describe=lambda _, held: f"HA ignores these services: {held.subjects}.",
@@ -192,7 +198,7 @@ STOPPED = HoldKind(
     release=None,
     step=unfinished_steps.START_AGAIN,
     needs_node=True,
-    on_cancel=lambda _, held: f"{held.node} goes on to shut its guests down, and then starts them again.",
+    on_cancel=_stopped_on_cancel,
     order=60,
 )
 LEAVE_HA = Step(name="leave_ha", title="Take the guests that cannot migrate from HA", do=_leave_ha)

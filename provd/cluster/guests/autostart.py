@@ -3,7 +3,7 @@
 pve-guests.service has run before the join, when the node had no guests.
 """
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 import trio
 
@@ -18,7 +18,7 @@ from provd.domain.steps import Idle
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
-from provd.operations.holds import HoldKind, Holds
+from provd.operations.holds import HoldKind
 from provd.operations.step import Step
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guests import StoredGuest, absent_command, needed_paths
@@ -232,9 +232,11 @@ async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Ma
         await pauses.wait()
 
 
-def _on_cancel(context: Context, held: Holds) -> str:
-    first = "mark it as ready and " if context.has_temporary_key else ""
-    return f"Guests that have not started on {held.node} stay off until you {first}repair it."
+def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield the warning that guests stay off, also if provd could not list them."""
+    if context.has_unfinished(START_GUESTS.name):
+        first = "mark it as ready and " if context.has_temporary_key else ""
+        yield f"Guests that have not started on {context.node} stay off until you {first}repair it."
 
 
 NOT_STARTED = HoldKind(
@@ -246,7 +248,7 @@ NOT_STARTED = HoldKind(
     release=None,
     step=unfinished_steps.START_GUESTS,
     needs_node=True,
-    on_cancel=_on_cancel,
+    on_cancel=lambda context, _: "".join(_on_cancel(context)),
     order=60,
 )
 # It precedes the removal of the temporary key, because provd may have no other key for the host.
@@ -256,4 +258,5 @@ START_GUESTS = Step(
     do=_start,
     when=lambda situation: situation.joins and (situation.is_node or situation.pinned),
     keeps_login=True,
+    on_cancel=_on_cancel,
 )

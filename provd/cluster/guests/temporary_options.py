@@ -117,12 +117,18 @@ def _may_have(db: Db, held: Holds) -> str:
     return f"{guest} may still have {listed(list(map(str, _options(held.rows))))}."
 
 
+def _edit_advice(db: Db, held: Holds) -> str:
+    edits = [
+        f"remove {one}" if one.original is None else f"set {one.name}={one.original} in {one.key}"
+        for one in _options(held.rows)
+    ]
+    return f"{_may_have(db, held)} To undo that, {listed(edits)} of its configuration"
+
+
 OPTION: HoldKind = HoldKind(
-    name="option",
+    name=holds.OPTION,
     describe=lambda db, held: f"{_may_have(db, held)} provd undoes that as soon as it can change the guest.",
-    command=lambda db, held: (
-        f"{_may_have(db, held)} Undo that in /etc/pve/nodes/*/*/{_guest_of(held.rows[0])}.conf"
-    ),
+    command=_edit_advice,
     release=lambda context, held: undo(context.app_state, context.services.admin, _guest_of(held.rows[0])),
     seconds=UNDO_SECONDS + 5,
     on_cancel=lambda context, held: context.store.read(lambda db: OPTION.describe(db, held)),

@@ -173,7 +173,7 @@ def _is_lost(places: Places, copy: ProtectedCopy) -> bool:
     stop_request = places.stop_request
     config = places.configs.get(copy.vmid)
     if stop_request.purpose is Purpose.REMOVAL or not stop_request.erases:
-        return stop_request.leaves
+        return stop_request.leaves  # A removal takes the copy away. A reboot or a maintenance keeps it.
     if copy.volume is not None:
         return places.is_lost(places.of_own_volume(copy.volume.name))
     if config is not None and not list(config.all_volumes()):

@@ -31,6 +31,7 @@ from provd.system.ssh.ssh_client import Completed, Session
 ASK_AGAIN_SECONDS = 30.0
 """How long a node is asked again. One that somebody has just reset refuses logins for a while."""
 POLL_SECONDS = 2.0
+_CHECK_CLUSTER = "Run `provd cluster check`, and start again."
 
 
 def console_advice_in(cluster: Cluster, node: str) -> str:
@@ -51,8 +52,10 @@ async def hold_guests(context: Context) -> None:
     """Record the way back of the only node, and keep its next boots from starting guests."""
     if own_record(context) is None:
         await context.app_state.change(partial((await observe(context, is_alone=True)).save, context))
+    if own_record(context) is None:
+        raise ClusterFailed(f"{context.node} does not list itself as online.", advice=[_CHECK_CLUSTER])
     await context.report(Event.REBUILD_WAY_BACK, console_advice(context.node, is_only_node=True))
-    await context.ask(old_system.command())  # If the login fails, nothing can be held.
+    await note_system(context, System.parse(await context.ask(old_system.command())))
     await update(context, Observation.DISABLE_BEGINS)
     await _note_disabled(context, System.parse(await _unless_enabled(context, context.ask, "hold")))
 
@@ -131,7 +134,7 @@ async def _read_unused(context: Context) -> System:
             if trio.current_time() > last_attempt:
                 raise CannotInstall(
                     f"provd could not check whether {context.node} is in use again: {exc}",
-                    advice=["Run `provd cluster check`, and start again."],
+                    advice=[_CHECK_CLUSTER],
                 ) from exc
         await pauses.wait()
     await note_system(context, system)
@@ -183,21 +186,21 @@ async def _disable(context: Context) -> bool:
         return True
     if own_record(context) is None:
         await context.app_state.change(partial((await observe(context)).save, context))
+    record = own_record(context)
+    if entry.online and record is not None and record.state is not OldSystem.UNTOUCHED:
+        await _read_unused(context)  # HA is changed before the script runs, and its login can fail.
     if context.safeguards.guests_at_gate is not None:
         await require_guests_off(context)
     elif erased_guests(context):
         await verify_final_backups(context, opens_backups=False)
-    if own_record(context) is not None:
+    if record is not None:
         await context.report(Event.REBUILD_WAY_BACK, console_advice_in(cluster, node))
     try:
         await leave.take_offline(context, partial(_disarm, context))
     except SshFailed as exc:
-        record = own_record(context)
-        if entry.online and record is not None and record.state is not OldSystem.UNTOUCHED:
-            await _read_unused(context)  # The script has not checked it, and the host stays armed.
         message = f"provd cannot disable the cluster services of {node}: {exc}"
         if entry.online and dependent_node(cluster, node, entry.votes):  # Its reboot would take the quorum.
-            raise CannotInstall(message, advice=["Run `provd cluster check`, and start again."]) from exc
+            raise CannotInstall(message, advice=[_CHECK_CLUSTER]) from exc
         await context.report(Event.CLUSTER_REMOVAL_WAITS, message)
         return False
     if erased_guests(context):  # Only now can no guest start any more.

@@ -82,6 +82,7 @@ async def observe(context: Context, *, is_alone: bool = False) -> Observed:
             earlier.after(Observation.NEW_REBUILD),
             operation_id=context.operation.id,
             mark=context.run_name,
+            is_only_node=is_alone,
             online=online,
             obstacle=earlier.obstacle or "it was not back from an earlier rebuild",
         )

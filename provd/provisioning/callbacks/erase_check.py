@@ -84,10 +84,15 @@ class EraseCheck:
         """Return why the cluster cannot do without the node, or an empty text."""
         password = self.passwords.of(operation.id)
         context = OperationContext(app_state=self.app_state, operation=operation, password=password)
-        if await self._is_listed_again(context):
-            reason = f"the cluster lists {context.node} again, although provd has removed it"
-            await self.runner.pause(reason)
-            return reason
+        departure = context.departure
+        if departure is not None and (context.has_left or is_only_node(context)) and not departure.keep_entry:
+            is_listed = await self._is_listed(context)
+            if is_listed:  # Another instance of this provd has finished the operation.
+                reason = f"the cluster lists {context.node} again, although provd has removed it"
+                await self.runner.pause(reason)
+                return reason
+            if is_listed is None and context.has_left:  # A silent cluster does not strand a removed node.
+                return ""
         try:
             if operation.kind is Kind.REBUILD:
                 await require_safe_to_erase(self.admin, context)
@@ -101,15 +106,9 @@ class EraseCheck:
         await self.runner.fail(operation.id, error)
         return str(error)
 
-    async def _is_listed_again(self, context: OperationContext) -> bool:
-        """Whether a cluster lists the node, although this operation has removed it or it was the only one.
-
-        Then another instance of this provd has finished the operation without its knowledge. False if the
-        cluster does not respond.
-        """
-        departure = context.departure
-        if departure is not None and (context.has_left or is_only_node(context)) and not departure.keep_entry:
-            with trio.move_on_after(ASK_SECONDS), suppress(ClusterFailed):
-                cluster = await self.admin.cluster(context.password, avoid=context.node)
-                return cluster.quorate and cluster.node(context.node) is not None
-        return False
+    async def _is_listed(self, context: OperationContext) -> bool | None:
+        """Whether a cluster with quorum lists the node. None if it does not respond."""
+        with trio.move_on_after(ASK_SECONDS), suppress(ClusterFailed):
+            cluster = await self.admin.cluster(context.password, avoid=context.node)
+            return cluster.quorate and cluster.node(context.node) is not None
+        return None

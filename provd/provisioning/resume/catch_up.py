@@ -6,7 +6,7 @@ from functools import partial
 import trio
 from attrs import evolve
 
-from provd.cluster.ceph.steps import START_CEPH
+from provd.cluster.ceph.steps import note_lost_services
 from provd.cluster.drain.away import put_guest
 from provd.cluster.drain.steps import MOVE_GUESTS
 from provd.domain.errors import ClusterFailed
@@ -88,4 +88,4 @@ def _mark_restore_unfinished(context: Context, runs_ceph: bool, change: Change) 
         message = "It has left the cluster. Rebuild it, and it gets its configuration back."
         unfinished_steps.put(db, host_id, restore.FILES.name, message)
     if runs_ceph:
-        unfinished_steps.put(db, host_id, START_CEPH.name, "Its Ceph services are not running.")
+        note_lost_services(db, host_id, context.node)

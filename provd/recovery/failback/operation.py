@@ -21,7 +21,7 @@ from provd.proxmox.read.probe import ClusterObservation
 from provd.recovery.failback.choices import chosen
 from provd.recovery.failback.execute import GuestFailback
 from provd.recovery.failback.options import FailbackOptions
-from provd.recovery.failback.suspend import GuestSuspension, pending
+from provd.recovery.failback.suspend import CLIENT, SERVICE, GuestSuspension, pending, step_of
 from provd.store.database import Db
 from provd.store.guests import guest_progress, infrastructure_guests
 from provd.store.host_changes import Change
@@ -147,6 +147,11 @@ async def _return(context: Context) -> str:
         is_own = own is not None and vmid == own.vmid
         return is_own, bool(servers.of_guest(vmid)), vmid
 
+    for vmid in read(
+        lambda db: pending(db, context.host_id)
+    ):  # A failure undoes those of earlier returns too.
+        for kind in (CLIENT, SERVICE):
+            await kind.take(context, {}, step_of(vmid))
     problems = []
     warnings = []
     for vmid in sorted(vmids, key=return_order):

@@ -240,7 +240,8 @@ class Planner:
         A guest with snapshots gets a note instead. A guest that was migrated back by hand gets no moves,
         because the owner has chosen its storages.
         """
-        if plan.stored is None or not (plan.placement or plan.guest.comes_from):
+        is_migrated_by_provd = plan.placement or plan.guest.comes_from  # Now, or in an earlier attempt.
+        if plan.stored is None or not is_migrated_by_provd:
             return plan
         moves = storage_route.moves(plan.guest, plan.stored, self.observation.home, plan.way)
         if moves and plan.stored.config.has_snapshots:

@@ -128,7 +128,8 @@ class GuestSuspension:
         step = step_of(self.vmid)
         if states := {sid: state for sid, state in SERVICE.of(context, step).items() if sid.endswith(suffix)}:
             for service in await context.services.admin.services(None):
-                if state := states.get(service.sid):
+                # The owner may have changed or removed a service.
+                if (state := states.get(service.sid)) and service.state in ("ignored", "ignore"):
                     await context.services.admin.run(
                         shell('ha-manager set "$1" --state "$2"', service.sid, state)
                     )

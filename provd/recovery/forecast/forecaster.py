@@ -83,21 +83,21 @@ class Forecaster:
         Shortly before its caller's deadline it stops, and the remaining hosts get a problem instead of a
         result. Raises `ClusterFailed`.
         """
-        old_system = self.rescues.old_system
-        survey = await old_system.connection.survey()
+        connection, admin = self.rescues.old_system.connection, self.rescues.old_system.admin
+        survey = await connection.survey()
         if survey.cluster is None:
             raise ClusterFailed(f"{survey.asked} is not in the cluster", advice=[NOT_IN_CLUSTER])
         if survey.guests is None or survey.ha_services is None:
             raise ClusterFailed("the cluster does not list its guests and HA services")
-        run = StorageTimeouts(partial(run_on, old_system.admin)).run
+        run = StorageTimeouts(partial(run_on, admin)).run
         vmids = [guest.vmid for guest in survey.guests]
-        view = ClusterObservation.of(survey, old_system.admin.future_dates)
-        with one_dry_run():
-            guests, reader = await RecoveryReader.open(run, view, "", vmids)
+        view = ClusterObservation.of(survey, admin.future_dates)
+        with one_dry_run():  # The forecasts of all hosts share their reads.
+            guests, reader = await RecoveryReader.open(run, view, node="", others=vmids)
             self._prune_cache(reader.storages, guests)
             reader = evolve(reader, opened=self._opened)
             addresses = {guest.vmid: guest.config.addresses for guest in guests}
-            old_system.connection.own_guest.recognize(survey.guests, addresses)
+            connection.own_guest.recognize(survey.guests, addresses)
             own = None
             if self.live_settings is None:
                 own = await read_own_facts(self.copies, reader.probe, reader.view.online)

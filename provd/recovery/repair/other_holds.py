@@ -34,4 +34,5 @@ RELEASE_HOLDS = Step(
     title="Undo its temporary changes",
     do=_release,
     when=lambda situation: situation.has_other_holds,
+    stays_unfinished=False,
 )

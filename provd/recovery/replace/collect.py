@@ -69,6 +69,7 @@ class ReplacementReader:
             return facts
         seen = self.old_system.store.read(forecast.everyone)
         # A move has migrated guests since that forecast, and has asked before it left data behind.
+        # The forecast counts again if the old system has run after that move was prepared.
         own = None if facts.move and not facts.move.has_run_again else seen.get(facts.node.lower())
         recoveries = [
             recovery

@@ -8,7 +8,7 @@ import trio
 from attrs import evolve
 
 from provd.baremetal.boot_steps import manual_install_of, offer_installer
-from provd.cluster.ceph.steps import START_CEPH
+from provd.cluster.ceph.steps import note_lost_services
 from provd.cluster.dead_node import confirmation
 from provd.cluster.dead_node.is_dead import is_dead
 from provd.cluster.dead_node.power_check import OldMachines
@@ -125,7 +125,7 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
             db, context.host_id, REVOKE_KEYS.name, "The SSH key of its old system still opens all nodes."
         )
     if safeguards.of(db, context.operation.id).ceph:
-        unfinished_steps.put(db, context.host_id, START_CEPH.name, "Its Ceph services are not running.")
+        note_lost_services(db, context.host_id, context.node)
         unfinished_steps.put(
             db, context.host_id, FORGET_CEPH.name, "Ceph still lists the services of its old system."
         )

@@ -11,6 +11,9 @@ UPDATE ways_back SET record = json_remove(
                 'disabling', 'enabling')
             WHEN record ->> 'is_untouched' THEN 'untouched'
             WHEN record ->> 'rebooted_at' ISNULL THEN 'disabling'
+            WHEN record ->> 'rebooted_at' < (SELECT started_at FROM operations
+                                              WHERE id = record ->> 'operation_id' AND outcome ISNULL)
+                THEN 'disabling'
             ELSE 'in_use'
         END,
         '$.mark', iif(record ->> 'is_untouched', CAST(record ->> 'operation_id' AS TEXT), '')
@@ -27,4 +30,5 @@ UPDATE departures SET stage = 'released'
 UPDATE departures SET stage = 'asked'
  WHERE stage = 'left'
    AND operation_id IN (SELECT id FROM operations WHERE NOT can_resume AND answered_at ISNULL)
-   AND operation_id IN (SELECT operation_id FROM steps WHERE name = 'save_cluster');
+   AND operation_id IN (SELECT operation_id FROM steps WHERE name = 'save_cluster' AND planned)
+   AND operation_id NOT IN (SELECT operation_id FROM activity WHERE event = 'disks.erasing' AND operation_id NOTNULL);

@@ -15,7 +15,7 @@ CREATE TABLE holds (
     operation_id      INTEGER,
     taken_in          TEXT NOT NULL DEFAULT '',     -- the step of that operation
     PRIMARY KEY (kind, subject, host_id, step),
-    FOREIGN KEY (host_id, step) REFERENCES leftovers ON DELETE CASCADE
+    FOREIGN KEY (host_id, step) REFERENCES leftovers ON DELETE CASCADE ON UPDATE CASCADE
 ) STRICT"""
 
 _STEP_KIND_SUBJECT_ORIGINAL = """

@@ -1,16 +1,21 @@
 """A kind of hold that only this file defines appears in all six places."""
 
+import re
 from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from package.web.page_lab import host_in
 from provd.cluster.connect.forget import not_undone
-from provd.cluster.guests.temporary_options import record
+from provd.cluster.drain.away import put_guest
+from provd.cluster.guests.temporary_options import OPTION, record
+from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.errors import ClusterFailed, Conflict, Incomplete, Reason
+from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
+from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.domain.steps import StepRow
 from provd.operations import undo, unfinished
 from provd.operations.holds import HoldKind
@@ -19,8 +24,11 @@ from provd.recovery.repair.operation import why_no_repair
 from provd.recovery.repair.options import RepairOptions
 from provd.recovery.repair.other_holds import RELEASE_HOLDS
 from provd.status import alerts
-from provd.store import holds, operations, steps
+from provd.store import holds, hosts, operations, steps, unfinished_steps
 from provd.store.database import now
+from provd.store.guests import known_guests
+from provd.store.json_columns import to_json
+from provd.store.recovery import failback
 from provd.web.provisioning.remove import removal_warnings
 
 START = AsyncMock()
@@ -110,3 +118,32 @@ async def test_a_dismissal_forgets_it_unless_its_kind_forbids_that(parts, contex
         await dismiss("options_100")
     await dismiss(TIMER.name)
     assert [hold.step for hold in parts.store.read(holds.select)] == ["options_100"]
+
+
+async def test_an_option_of_a_guest_outlives_the_host_that_lists_it(db):
+    gone, other = (
+        hosts.register(db, f"pve{n}", Mac(f"02:00:00:00:00:0{n}"), "nuc", HostOptions(), now())
+        for n in (1, 2)
+    )
+    OPTION.put(
+        db, gone.id, {"100 mp0 backup": to_json(TemporaryOption("mp0", "backup", "0", "1"))}, "options_100"
+    )
+    hosts.remove(db, gone.id)
+    assert unfinished_steps.steps(db, other.id) == {"options_100"}
+    assert not_undone(db) == [
+        "Guest 100 may still have backup=0 in mp0. To undo that, set backup=1 in mp0 of its configuration"
+    ]
+
+
+def test_no_migration_is_printed_that_could_overwrite_an_old_volume(db):
+    host = hosts.register(db, "pve1", Mac("02:00:00:00:00:01"), "nuc", HostOptions(), now())
+    known_guests.remember(
+        db, [Guest(vmid=vmid, kind="qemu", node="pve2", name="", status="") for vmid in (100, 101)]
+    )
+    for vmid in (100, 101):
+        put_guest(db, host.id, vmid, "pve2", may_restart=False)
+    rescued = RescuedGuest(vmid=101, kind="qemu", name="", at=now(), settings={})
+    failback.put_unused_volumes(db, host.id, rescued.unused_volumes([OldVolume(key="scsi0", name="a:b")]))
+    [advice] = not_undone(db)
+    assert re.findall(r"/qemu/(\d+)/migrate", advice) == ["100"]
+    assert "Save the old volumes of VM 101" in advice

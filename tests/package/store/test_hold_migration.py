@@ -121,6 +121,7 @@ def test_the_records_of_each_feature_become_holds():
         ({"is_half_enabled": True, "was_seen_enabled": True}, True, "enabling"),
         ({"was_seen_enabled": True}, True, "in_use"),
         ({"rebooted_at": "2027-01-01T00:00:00+00:00"}, False, "in_use"),
+        ({"rebooted_at": "2020-01-01T00:00:00+00:00"}, True, "disabling"),
         ({"is_back": True, "was_seen_enabled": True}, False, "back"),
     ],
 )

@@ -3,6 +3,7 @@
 from datetime import UTC, datetime, timedelta
 from functools import lru_cache
 from html.parser import HTMLParser
+from itertools import takewhile
 from pathlib import Path
 
 from quart import Response
@@ -14,9 +15,11 @@ from provd.domain.errors import Reason
 from provd.domain.hosts import Host, HostId, Mac
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, Outcome
+from provd.operation_registry import KINDS
+from provd.operations.step import Situation
 from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
-from provd.store import hosts, operations
+from provd.store import hosts, operations, steps
 from provd.store.host_changes import Change
 from provd.web.app import create_app
 
@@ -95,6 +98,25 @@ async def host_in(
         return hosts.get(change.db, host.id)
 
     return await parts.app_state.change(lead)
+
+
+def plan_steps(change, operation, phase, **options):
+    """Give the operation its steps, and end those before this phase."""
+    kind = KINDS[operation.kind]
+    rows = kind.plan(Situation(options=kind.options(**options), joins=True))
+    steps.put(change.db, operation.id, rows)
+    steps.start_next(change.db, operation.id, change.at)
+    for _ in takewhile(lambda row: row.phase != phase, (row for row in rows if row.planned)):
+        steps.end_current(change.db, operation.id, Outcome.DONE, "", change.at)
+        steps.start_next(change.db, operation.id, change.at)
+
+
+async def planned_host_in(parts, state, name="pve1", number=1):
+    """Like `host_in`, and its rebuild has steps."""
+    host = await host_in(parts, state, name, number)
+    [operation] = parts.store.read(lambda db: operations.latest(db, 1, host_id=host.id))
+    await parts.app_state.change(lambda change: plan_steps(change, operation, state))
+    return host
 
 
 def report_of(*cluster_nodes: str) -> ClusterReport:

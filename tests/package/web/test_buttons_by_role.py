@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from package.web.page_lab import Page, get, host_in
+from package.web.page_lab import Page, active, get, host_in, plan_steps
 from package.web.stored_cluster import open_cluster, see
 from provd.domain.lifecycle import State
 from provd.domain.roles import Role
@@ -55,6 +55,10 @@ async def test_each_role_sees_only_its_buttons(tmp_path, nodes, is_paused):
         if nodes:
             await see(parts, dead=["pve3"])
         hosts = [await host_in(parts, state, f"host{n}", n) for n, state in enumerate(State, start=10)]
+        waiting = next(
+            one for one in active(parts) if parts.app_state.host(one.host_id).state is State.PXE_READY
+        )
+        await parts.app_state.change(lambda change: plan_steps(change, waiting, State.PXE_READY))
         [failed] = [host for host in hosts if host.state is State.FAILED]
         [last] = parts.store.read(lambda db: operations.latest_of_each(db, 1, (failed.id,)))[failed.id]
         key = operations.SealedKey(public_line="ssh-ed25519 AAAA", sealed=b"sealed")

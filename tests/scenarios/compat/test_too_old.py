@@ -15,14 +15,18 @@ from scenarios.compat.stopped_operations import FIRST_ONE, TOO_OLD, finish, repl
 @pytest.mark.parametrize("release", TOO_OLD, ids=lambda release: release.name)
 def test_each_keeps_its_log_and_arms_no_host(tmp_path, release):
     lines = "SELECT id, message FROM activity ORDER BY id"
+    stages = "SELECT operation_id, stage FROM departures ORDER BY operation_id"
     for file in release.glob("stopped/*.yaml"):
         database = tmp_path / file.stem / "provd.db"
         database.parent.mkdir()
         write_database(database, release, load(file)["rows"])
         with closing(sqlite3.connect(database)) as db:
             log = db.execute(lines).fetchall()
+            has_departures = db.execute("SELECT 1 FROM sqlite_master WHERE name = 'departures'").fetchone()
+            before = db.execute(stages).fetchall() if has_departures else []
         with open_store(database) as store:
             assert store.read(lambda db: [*map(tuple, db.execute(lines))])[: len(log)] == log
+            assert store.read(lambda db: [*map(tuple, db.execute(stages))]) == before
             assert not any(host.armed_until for host in store.read(hosts.everyone))
             for operation in store.read(operations.active):
                 assert (operation.can_resume, "before 0.9.0" in operation.paused) == (False, True)

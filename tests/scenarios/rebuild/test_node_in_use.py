@@ -101,6 +101,20 @@ async def test_a_restarted_provd_does_not_reboot_a_node_that_is_enabled_again(
         await assert_spared(node, rebuild, "Somebody has enabled the old system", boots)
 
 
+@pytest.mark.parametrize("size", [1, 3])
+async def test_a_disabled_node_that_runs_again_without_its_mark_is_not_rebooted(tmp_path, monkeypatch, size):
+    patch_daemons(monkeypatch, stop_before, REBOOT, tmp_path)
+    async with node_of(tmp_path, size) as node:
+        rebuild = await stopped_rebuild(node, tmp_path)
+        await node.world.kill()
+        await node.type_at_console(RELEASE_GUESTS if size == 1 else ENABLE)
+        (node.machine.root / "var/lib/provd-rebuild").unlink()
+        boots = node.machine.boots
+        await node.world.start()
+
+        await assert_spared(node, rebuild, "Somebody has enabled the old system", boots)
+
+
 async def test_a_failed_login_does_not_leave_an_enabled_node_armed(tmp_path, monkeypatch):
     patch_daemons(monkeypatch, stop_and_miss_login, STOP_VOTING, tmp_path)
     async with node_of(tmp_path, 3) as node:

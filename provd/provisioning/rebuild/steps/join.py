@@ -10,7 +10,7 @@ import trio
 from provd.baremetal.boot_steps import NEW_SYSTEM_STEPS
 from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.cluster.create.create import ClusterCreation
-from provd.cluster.drain.steps import END_MAINTENANCE
+from provd.cluster.drain.steps import END_MAINTENANCE, MAINTENANCE
 from provd.cluster.guests.autostart import mark_start_unfinished
 from provd.cluster.join.join import REMOVAL_SECONDS, ClusterJoin, was_added
 from provd.cluster.join.rules import membership_problem
@@ -152,6 +152,7 @@ async def _finish(context: Context) -> None:
         await plan_connection(context)
     with suppress(ClusterFailed):  # A removed node with this name may have been in maintenance.
         if await services.admin.is_in_maintenance(context.node, context.password):
+            await MAINTENANCE.take(context, {context.node: ""})
             await context.include(END_MAINTENANCE.name)
 
 

@@ -9,7 +9,7 @@ import pytest
 import trio.testing
 from werkzeug.datastructures import MultiDict
 
-from package.web.page_lab import EVIL, Page, get, host_in, html, note, register
+from package.web.page_lab import EVIL, Page, get, host_in, html, note, planned_host_in, register
 from provd.domain.activity import Level
 from provd.domain.baremetal.identity import HostIdentity, Identity, parse_label
 from provd.domain.cluster.cluster import Cluster
@@ -268,7 +268,7 @@ async def test_the_tile_of_a_host(parts: Parts) -> None:
 async def test_paused_operations_are_listed_with_their_effect(parts: Parts) -> None:
     """Only those that have not erased the disk yet warn about it."""
     for number, state in enumerate((State.PXE_READY, State.JOINING, State.READY), start=1):
-        await host_in(parts, state, f"pve{number}", number)
+        await planned_host_in(parts, state, f"pve{number}", number)
     assert 'id="paused"' not in await html(parts, "/")
     await parts.operations.pause("the database is old")
     text = Page(await html(parts, "/")).text

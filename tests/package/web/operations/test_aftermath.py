@@ -4,7 +4,7 @@ from functools import partial
 
 import pytest
 
-from package.web.page_lab import Page, active, end, get, host_in, html
+from package.web.page_lab import Page, active, end, get, host_in, html, planned_host_in
 from provd.cluster.drain.away import put_guest
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Reason
@@ -104,7 +104,7 @@ async def test_no_other_page_repeats_a_resolved_step(parts, path):
 
 @pytest.mark.parametrize(("state", "is_folded"), [(State.PXE_READY, True), (State.JOINING, False)])
 async def test_only_the_alternatives_for_a_stuck_boot_are_folded(parts, state, is_folded):
-    await host_in(parts, state)
+    await planned_host_in(parts, state)
     [operation] = active(parts)
     reason = Reason("no luck", advice=["First.", "Second.", "Try --rehearse.", "Keep its disks."])
     await parts.app_state.change(lambda change: end(change, operation, Outcome.FAILED, reason))

@@ -11,14 +11,28 @@ import pytest
 import trio
 
 from package.web import node
-from package.web.page_lab import EVIL, Page, active, end, get, host_in, html, note, register
+from package.web.page_lab import (
+    EVIL,
+    Page,
+    active,
+    end,
+    get,
+    host_in,
+    html,
+    note,
+    plan_steps,
+    planned_host_in,
+    register,
+)
 from provd.domain.activity import Activity, Event, Level, NewActivity
 from provd.domain.baremetal.wipe import Wipe
+from provd.domain.cluster.cluster import Node
 from provd.domain.cluster.config_backup import NodeFacts
 from provd.domain.errors import Reason
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import REBUILD_STATES, Fact, State
 from provd.domain.operations import Departure, Kind, Operation, Outcome, Stage
+from provd.domain.steps import StepRow
 from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.tar import Entry, unpack
@@ -26,7 +40,7 @@ from provd.operation_registry import REGISTRY
 from provd.operations.unfinished import dismiss
 from provd.parts import Parts
 from provd.proxmox.ssh.temporary_key import KEY_LIVES
-from provd.store import activity, operations, unfinished_steps
+from provd.store import activity, operations, steps, unfinished_steps
 from provd.store.baremetal import wipes
 from provd.store.cluster import departures, rejoins
 from provd.store.cluster.rejoins import Retry
@@ -240,6 +254,7 @@ async def test_cancelling_a_waiting_node_changes_nothing(parts: Parts) -> None:
     def begin(change: Change) -> None:
         operation = operations.open_(change.db, host, Kind.REBUILD, "a test", change.at)
         departures.put(change.db, operation.id, a_departure(Stage.ASKED, drain=True))
+        plan_steps(change, operation, "turn", cluster_node=Node(name="pve1", nodeid=1, online=True))
 
     await parts.app_state.change(begin)
     told = shown(parts)
@@ -497,8 +512,8 @@ async def test_shows_the_steps_of_the_profile(parts: Parts) -> None:
     ]
 
 
-async def test_an_operation_without_recorded_steps_has_its_phases(parts):
-    await host_in(parts, State.INSTALLING)
+async def test_an_operation_has_the_phases_of_its_steps(parts):
+    await planned_host_in(parts, State.INSTALLING)
     assert [step["place"] for step in shown(parts)["steps"]] == ["done", "done", "here", *["ahead"] * 4]
     await fail(parts, Reason("no luck"))
     found = shown(parts)["steps"]
@@ -526,6 +541,7 @@ async def test_a_paused_removal_warns_if_it_erases(parts, erases):
         operation = operations.open_(change.db, host, Kind.DECOMMISSION, "a test", change.at)
         if erases:
             wipes.put(change.db, operation.id, Wipe(disks=()))
+            steps.put(change.db, operation.id, [StepRow(name="erase", title="", phase="erase")])
         operations.pause_active(change.db, "the clock jumped")
 
     await parts.app_state.change(begin)

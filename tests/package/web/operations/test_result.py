@@ -3,7 +3,7 @@
 import pytest
 from attrs import evolve
 
-from package.web.page_lab import Page, active, end, host_in, html
+from package.web.page_lab import Page, active, end, host_in, html, planned_host_in
 from package.web.stored_cluster import open_cluster
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import Reason
@@ -27,7 +27,7 @@ async def test_the_result_comes_first(parts, state, shown):
 
 
 async def test_no_kind_reports_a_plain_success_after_a_problem(parts):
-    await host_in(parts, State.READY)
+    await planned_host_in(parts, State.READY)
     rebuild = parts.store.read(lambda db: operations.get(db, 1))
     failed = evolve(parts.sequencer.rows(rebuild)[0], outcome=Outcome.FAILED, detail="no room")
     for kind in Kind:
