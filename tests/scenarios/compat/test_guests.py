@@ -9,9 +9,10 @@ from scenarios.compat.stopped_operations import TOO_OLD, continued, finish, repl
 from scenarios.recovery.guest_tasks import guest
 from scenarios.recovery.rescued_guests import data
 from scenarios.updates.small_clusters import dry_run, running
+from support.daemon.command import provd
 
 RETURN = "/api/hosts/1/return"
-RESCUE = {"old_system_is_off": True}
+RESCUE = "host rescue pve3 --old-system-is-off --accept-missing --yes --wait"
 ROOT = "fast:vm-102-disk-0"
 DISK = "pool:vm-103-disk-0"
 
@@ -44,7 +45,9 @@ async def test_rescued_guests_run_and_can_return(tmp_path, file):
         await replay.update()
         if file.stem == "rescue" and replay.release in TOO_OLD:
             await world.call("POST", "/api/operations/1/cancel")
-            await assert_done(world, await world.call("POST", "/api/hosts/1/rescue", RESCUE, expect=202))
+            await world.until_over({"id": 1})
+            again = await provd(*RESCUE.split(), config=world.lab.configuration)
+            assert again.status == 0, again.err
         else:
             await assert_done(world, {"id": 1})
         assert running(world) == {102, 103, 104}

@@ -32,6 +32,7 @@ class HoldRule:
             return
         held = {(_SAME_KIND.get(kind, kind), subject) for kind, subject in self._rows(_HOLDS)}
         others = {vmid for (vmid,) in self._rows(_WITH_OTHER_RECORD)}
+        others |= {int(subject.split()[0]) for _, subject in held if " a volume " in subject}  # From 0.7.0.
         for kind, subject, vmid, *_ in changed:
             is_for_good = kind == "ha_ignored" and self._rows(_LEAVES_FOR_GOOD)
             if (kind, subject) not in held and vmid not in others and not is_for_good:
