@@ -83,11 +83,11 @@ async def reboot(context: Context) -> None:
     await context.services[NetworkStart].select_network_boot(context.host)
     if record is not None:
         await update(context, boot_id=boot_id, rebooted_at=now(), watched_at=now())
+    command = pxe_reboot_command(context.host.mac)
     try:
-        await _unless_enabled(context, context.ask, "reboot", pxe_reboot_command(context.host.mac))
-    except CannotInstall:
-        await update(context, rebooted_at=record and record.rebooted_at)
-        raise
+        await _unless_enabled(
+            context, context.ask, "reboot", command, rebooted_at=record and record.rebooted_at
+        )
     except ClusterFailed as exc:
         message = f"provd could not reboot {context.node} ({exc}). Do that by hand, and choose PXE boot"
         await context.report(Event.HOST_POWER_OFF_NEEDED, message, Level.WARNING)
@@ -143,14 +143,21 @@ async def _read_unused(context: Context) -> System:
 
 
 async def _unless_enabled(
-    context: Context, run: Callable[[str], Awaitable[Completed]], verb: old_system.Verb, command: str = ""
+    context: Context,
+    run: Callable[[str], Awaitable[Completed]],
+    verb: old_system.Verb,
+    command: str = "",
+    **if_refused: object,
 ) -> Completed:
-    """Change the old system with a script that checks it first. Raises `CannotInstall` if it is in use."""
+    """Change the old system with a script that checks it first.
+
+    If it is in use, this gives the record the fields `if_refused`, and raises `CannotInstall`.
+    """
     require_not_enabled(context)
     mark = record.mark if (record := own_record(context)) is not None else context.run_name
     done = await run(old_system.command(verb, mark, command))
     if done.exit_status == old_system.ENABLED_AGAIN:
-        await update(context, Observation.SEEN_ENABLED_AGAIN)
+        await update(context, Observation.SEEN_ENABLED_AGAIN, **if_refused)
         raise CannotInstall(ENABLED_AGAIN.format(context.node))
     return done
 

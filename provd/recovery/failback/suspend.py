@@ -106,23 +106,25 @@ class GuestSuspension:
         for node in (await admin.cluster(None)).nodes:
             if node.online and node.name.lower() in places:
                 await self.output(node.name, commands.wait_command(self.vmid))
+        failure = None
         try:
             clients = context.store.read(
                 partial(holds.select, host_id=context.host_id, kind=CLIENT.name, step=step)
             )
             await self._start_clients([int(client.subject) for client in clients])
             await temporary_options.undo(context.app_state, admin, self.vmid)
-        except (ClusterFailed, SshFailed):  # The guest itself still gets HA back.
-            await self._return_to_ha(f":{self.vmid}")
-            raise
-        await self._return_to_ha()
+        except (ClusterFailed, SshFailed) as exc:
+            failure = exc  # The guest itself still gets HA back.
+        await self._return_to_ha(f":{self.vmid}" if failure else "")
+        if failure is not None:
+            raise failure
         await context.resolve(step)
         if record is not None and record.is_swap:
             await context.app_state.change(
                 lambda change: failback.forget(change.db, context.host_id, self.vmid)
             )
 
-    async def _return_to_ha(self, suffix: str = "") -> None:
+    async def _return_to_ha(self, suffix: str) -> None:
         """Give each held service whose ID ends with `suffix` its former state."""
         context = self.context
         step = step_of(self.vmid)

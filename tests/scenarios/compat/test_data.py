@@ -42,6 +42,12 @@ async def test_all_data_is_there(world, release):
     snapshot = load(release / "data.yaml")
     write_state(world, release, snapshot)
     await world.start()
+    if release in TOO_OLD:  # Its running rebuild is paused.
+        for host in snapshot["lists"]["hosts"]["hosts"]:
+            host["armed_until"] = None
+        for operation in snapshot["lists"]["operations"]["operations"]:
+            if operation["outcome"] is None:
+                operation["paused"] = ANY
     for path, before in snapshot["lists"].items():
         assert_contains(await world.call("GET", f"/api/{path}"), before, path)
 

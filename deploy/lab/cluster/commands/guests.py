@@ -5,6 +5,7 @@ import math
 import re
 import sys
 from contextlib import suppress
+from itertools import chain
 from typing import Any
 
 from attrs import evolve
@@ -66,8 +67,14 @@ def pvesh(machine: Machine, words: list[str]) -> int:
         _change_rule(machine, verb, path.rpartition("/")[2], options)
     else:
         guest, action = _guest_at(state, path)
-        target = [options["--target"]] if action == "migrate" else []
-        _change(machine, guest.node, guest.type, [action, str(guest.vmid), *target])
+        vmid = str(guest.vmid)
+        target = [options.pop("--target")] if action == "migrate" else []
+        restarts = options.pop("--restart", "0") == "1" and guest.status == "running"
+        if restarts:
+            _change(machine, guest.node, guest.type, ["shutdown", vmid, "--timeout", "180"])
+        _change(machine, guest.node, guest.type, [action, vmid, *target, *chain(*options.items())])
+        if restarts:
+            _change(machine, target[0], guest.type, ["start", vmid])
     return 0
 
 

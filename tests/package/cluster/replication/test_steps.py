@@ -8,6 +8,7 @@ from package.operations.step_lab import context_on
 from provd.cluster.replication import commands, steps
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.lifecycle import State
+from provd.operations import holds
 from provd.store import hosts
 from provd.store.database import now
 
@@ -28,6 +29,7 @@ async def test_a_cancel_enables_exactly_the_jobs_that_provd_has_disabled(parts, 
     await steps.SUSPEND_REPLICATION.do(context)
     assert [job.disabled for job in jobs] == [True, True]
     assert list(context.unfinished()) == [steps.RESUME_REPLICATION.name]
-    await steps._undo(context)
+    [held] = context.store.read(lambda db: holds.of_host(db, context.host_id))
+    await holds.release(context, held)
     assert [job.disabled for job in jobs] == [False, True]
     assert context.unfinished() == {}
