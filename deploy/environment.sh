@@ -115,7 +115,7 @@ works() { "$1" -I -c 'import sys, ensurepip; sys.exit(sys.version_info < (3, 11)
 # one that pyenv has compiled is a fifth slower.
 find_python() {
     local candidate
-    for candidate in ${PYTHON:-} /usr/bin/python3 python3 python3.13 python3.12 python3.11; do
+    for candidate in ${PYTHON:-} /usr/bin/python3 python3 python3.15 python3.14 python3.13 python3.12 python3.11; do
         works "$candidate" && { command -v "$candidate"; return; }
     done
     apt_install python3 python3-venv && works /usr/bin/python3 && { echo /usr/bin/python3; return; }

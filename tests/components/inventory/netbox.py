@@ -63,7 +63,7 @@ def find_postgres():
 
 def find_python():
     """Return a Python that is new enough for NetBox, or None."""
-    for program in filter(None, map(shutil.which, ("python3.12", "python3.13", "python3.14"))):
+    for program in filter(None, map(shutil.which, ("python3.12", "python3.13", "python3.14", "python3.15"))):
         if subprocess.run([program, "-V"], capture_output=True, check=False).returncode == 0:
             return program
     return None

@@ -25,6 +25,7 @@ from packaging.markers import Marker
 
 from deploy.lab.cluster.locked_file import exclusive
 from support.namespaces import obstacle
+from support.pidfd import pidfd_open
 from support.timeouts import TIMEOUT
 
 CHECKOUT = Path(__file__).parents[3]
@@ -276,7 +277,7 @@ class Container:
 
 def next_message(messages: socket.socket, sender: subprocess.Popen[bytes]) -> str:
     """The next notification, sd_notify(3). Fails if the sender ends."""
-    end = os.pidfd_open(sender.pid)
+    end = pidfd_open(sender.pid)
     try:
         waiting = poll()  # select(2) takes only the first 1024 descriptors, and a worker can have more.
         for descriptor in (messages, end):

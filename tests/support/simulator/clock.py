@@ -5,6 +5,7 @@ import os
 from datetime import UTC, datetime
 from itertools import count
 from math import inf
+from tempfile import mkstemp
 
 import trio
 
@@ -21,7 +22,8 @@ class Clock(trio.abc.Clock):
         self._seconds = 0.0
         self._timers = []
         self._order = count()
-        self._file = os.memfd_create("clock")
+        self._file, name = mkstemp()  # Not every build of Python has `memfd_create`.
+        os.unlink(name)
         self.path = f"/proc/{os.getpid()}/fd/{self._file}"
         """A file with the time, in the format of /proc/uptime."""
         self.advance(0)

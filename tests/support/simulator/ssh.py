@@ -6,6 +6,7 @@ import re
 import subprocess
 from contextlib import ExitStack, asynccontextmanager, suppress
 from datetime import UTC, datetime
+from tempfile import TemporaryFile
 
 import trio
 
@@ -14,6 +15,7 @@ from deploy.lab.machine.processes import kill_tree
 from deploy.lab.machine.ssh import sshd
 from provd.domain.errors import SshFailed
 from provd.system.ssh.ssh_session import OUTPUT_LIMIT, Completed, HostKey, Session
+from support.pidfd import pidfd_open
 
 LOGIN_SECONDS = 0.05
 ROUND_TRIP_SECONDS = 0.02
@@ -79,7 +81,7 @@ class SshServer:
             for judge in self._simulation.observers.values():
                 stack.enter_context(judge.during(command))
             process, streams = self._start(command, stdin, stack)
-            pidfd = os.pidfd_open(process.pid)
+            pidfd = pidfd_open(process.pid)
             ended = trio.Event()
             lockstep.commands.add(process.pid)
             self._nursery.start_soon(self._supervise, process, pidfd, ended)
@@ -93,7 +95,7 @@ class SshServer:
     def _start(self, command, stdin, stack):
         streams = []
         ends = []
-        with open(os.memfd_create("stdin"), "w+b") as source, ExitStack() as inherited:
+        with TemporaryFile() as source, ExitStack() as inherited:
             source.write(stdin)
             source.seek(0)
             for reader, writer in (os.pipe(), os.pipe()):

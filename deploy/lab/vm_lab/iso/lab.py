@@ -6,6 +6,7 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from copy import deepcopy
 from functools import partial
 from pathlib import Path
+from typing import Any
 from uuid import NAMESPACE_DNS, uuid5
 
 import trio
@@ -147,7 +148,7 @@ def _machine(name: str, directory: Path, lan: Lan, *, has_kvm: bool) -> BlankMac
 def write_configuration(state: TrialState, options: Options, lab: IsoLab, *, has_kvm: bool) -> None:
     """Write provd's two files for the LAN. The trial changes no setting through the API."""
     directory = state.directory
-    document = provisioning(directory) | {
+    document: dict[str, Any] = provisioning(directory) | {
         "credentials": {"root_password_hash": shadow.hashed(state.progress.root_password)},
         "infrastructure": {
             "base_url": f"http://{ROUTER}:{inventory.PORT}{inventory.BASE}",

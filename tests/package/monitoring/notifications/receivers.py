@@ -3,6 +3,7 @@
 import json
 import queue
 import ssl
+import warnings
 from collections.abc import Iterator
 from contextlib import contextmanager
 from email import message_from_bytes, policy
@@ -12,12 +13,15 @@ from threading import Thread
 from typing import Any
 
 import trio
-from aiosmtpd.controller import Controller
-from aiosmtpd.smtp import SMTP, Envelope, Session
 from attrs import define, field, frozen
 
 from deploy.lab.homelab import free_port
 from support.timeouts import TIMEOUT
+
+with warnings.catch_warnings():  # aiosmtpd 1.4.6 imports a name that Python 3.15 deprecates.
+    warnings.filterwarnings("ignore", ".*ByteString", DeprecationWarning)
+    from aiosmtpd.controller import Controller
+    from aiosmtpd.smtp import SMTP, Envelope, Session
 
 
 @frozen
