@@ -26,8 +26,8 @@ ELSEWHERE = f"mkdir {NODES}/pve2/qemu-server && cd {NODES}/pve2/qemu-server"
         (f"{ELSEWHERE} && cp {CONFIG} .", ["I2"]),
         ("systemctl stop corosync", ["I4"]),
         ("systemctl stop corosync && sleep 10 && systemctl start corosync", []),
-        ("ha-manager set vm:100 --state ignored", ["I5"]),
-        (f"sed -i /^scsi0/s/$/,backup=0/ {CONFIG}", ["I5"]),
+        ("ha-manager set vm:100 --state ignored", ["I5", "I5"]),  # It has no hold, and is not listed.
+        (f"sed -i /^scsi0/s/$/,backup=0/ {CONFIG}", ["I5", "I5"]),
         (f"echo memory: 128 >{CONFIG}", ["I5"]),
         (f"rm {FILMS}/first", ["I1"]),
         (f"mv {FILMS}/first {FILMS}/second", []),
