@@ -58,8 +58,9 @@ class Conversions:
         """Convert all that is left, and repeat that until nothing fails."""
         await self.convert_backups()
         await self._attempt(_DRIVERS, self.images.add_missing_drivers)
-        while self._problems:
-            await trio.sleep(RETRY_SECONDS)
+        # An operation can have copied an old backup meanwhile.
+        while self._problems or self.backup_files.store.read(config_backup.with_old_form):
+            await trio.sleep(RETRY_SECONDS if self._problems else 0)
             await self.convert_backups()
             if _DRIVERS in self._problems:
                 await self._attempt(_DRIVERS, self.images.add_missing_drivers)
@@ -108,9 +109,10 @@ class Conversions:
         return in_order(unpack(files.seal.open(*trio.from_thread.run_sync(files.store.read, read))))
 
     def _has_old_words(self, backup: ConfigBackup) -> bool:
-        """Whether the backup's description of its machine needs a conversion. Blocks."""
+        """Whether the backup is whole, and its description of its machine needs a conversion. Blocks."""
         try:
-            return bool(_converted_machine(SystemFiles(dict(self._entries(backup)))))
+            is_old = _converted_machine(SystemFiles(dict(self._entries(backup))))
+            return bool(is_old and self.backup_files.load(self._entries(backup)).entries)
         except ContentDamaged:
             return False  # That has its own alert, and no further attempt would help.
 

@@ -76,8 +76,8 @@ class HoldKind:
     """Returns the sentence for the cancel dialog, if `describe` says too little."""
     order: int = 50
     """Kinds with a lower number are released first."""
-    can_dismiss: bool = True
-    """False if forgetting the change would do harm that the owner does not notice."""
+    instead_of_dismissal: str = ""
+    """If set, the owner cannot dismiss the holds, which would do unnoticed harm, and gets this advice."""
     takes_from_ha: bool = False
     """Whether the subjects are services that HA ignores, each with its former state."""
 

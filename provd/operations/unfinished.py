@@ -85,14 +85,12 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
             f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(messages) or 'none'}"
         )
     record = way_back.of(change.db, host_id)
-    if any(held.step == step and not held.kind.can_dismiss for held in holds.of_host(change.db, host_id)):
-        raise Conflict(
-            f"provd has not seen that its change on {host.hostname} is undone.",
-            advice=[
-                messages[step],
-                f"Run `provd host repair {host.hostname}`. If provd no longer manages it, remove the host.",
-            ],
-        )
+    for held in holds.of_host(change.db, host_id):
+        if held.step == step and (advice := held.kind.instead_of_dismissal):
+            raise Conflict(
+                f"provd has not seen that its change on {host.hostname} is undone.",
+                advice=[messages[step], advice.format(host=host.hostname)],
+            )
     is_disabled = record is not None and (record.state is OldSystem.DISABLED or record.state.is_halfway)
     if step == unfinished_steps.RETURN_OLD_SYSTEM and is_disabled:
         raise Conflict(

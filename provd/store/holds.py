@@ -75,9 +75,12 @@ def delete(db: Db, gone: Iterable[Hold]) -> None:
 
 
 def pass_on_options(db: Db, host_id: HostId) -> None:
-    """List the temporary options of guests on another host, because these guests can outlive this one."""
+    """List the temporary options of guests on another node, because these guests can outlive this one."""
     db.execute(
-        """UPDATE OR IGNORE leftovers SET host_id = coalesce((SELECT min(id) FROM hosts WHERE id != ?1), ?1)
+        """UPDATE OR IGNORE leftovers SET host_id = coalesce(
+                  (SELECT id FROM hosts WHERE id != ?1
+                    ORDER BY hostname NOT IN (SELECT lower(name) FROM cluster_members), state != 'ready', id),
+                  ?1)
             WHERE host_id = ?1 AND step IN (SELECT step FROM holds WHERE kind = ?2)""",
         (host_id, OPTION),
     )

@@ -80,10 +80,11 @@ def new_troubles(
 def own_work(db: Db, node: RolloutNode, since: datetime) -> list[Trouble]:
     """Return a problem to wait for while provd works on the node by itself, or has done so after `since`."""
     name = node.hostname
-    for last in operations.latest(db, 1, host_id=node.host_id):
-        if last.started_by == BY_PROVD and (last.finished_at or since) >= since:
-            return [Trouble("", f"{last.noun} {last.id} of {name} runs", f"Run `provd host show {name}`")]
     record = way_back.of(db, node.host_id)
+    for last in operations.latest(db, 1, host_id=node.host_id):
+        is_own = last.started_by == BY_PROVD and (last.finished_at or since) >= since
+        if is_own or (last.active and record is not None and not record.obstacle):  # It finishes the return.
+            return [Trouble("", f"{last.noun} {last.id} of {name} runs", f"Run `provd host show {name}`")]
     if record is None or record.obstacle or record.is_back:
         return []
     return [Trouble("", f"{name} is not back from its last rebuild", f"Run `provd host unfinished {name}`")]

@@ -5,7 +5,7 @@ from functools import partial
 from provd.domain.hosts import HostId
 from provd.operations.context import Context
 from provd.operations.holds import HoldKind, Holds
-from provd.store import unfinished_steps
+from provd.store import hosts, unfinished_steps
 from provd.store.database import Db
 from provd.store.guests import guests_away, known_guests
 from provd.store.guests.guests_away import Away
@@ -35,26 +35,34 @@ def _describe(db: Db, held: Holds) -> str:
     return f"{GUESTS_AWAY}: {places}."
 
 
+def _with_old_volumes(db: Db, host_id: HostId) -> set[int]:
+    """Return the guests whose migration to the host could overwrite a volume that provd protects there."""
+    name = hosts.get(db, host_id).hostname
+    paused = {vmid for host, vmid in unfinished_steps.guests_with_paused_replication(db) if host == name}
+    return paused | {old.guest.vmid for old in failback.old_volumes(db, host_id)}
+
+
+def with_warning(db: Db, held: Holds, command: str) -> str:
+    """Put a warning before a command that brings guests to a node with old volumes of theirs."""
+    at_risk = known_guests.labels(db, _with_old_volumes(db, held.host_id))
+    warning = (
+        f"First save the old volumes of {at_risk} on {held.node}, because a migration can overwrite them"
+    )
+    return ". ".join(filter(None, [at_risk and warning, command]))
+
+
 def _command(db: Db, held: Holds) -> str:
     """Return the migration of each guest that was last seen on another node, unless that may cost data."""
     places = guests_away.of(db, held.host_id)
-    paused = {vmid for _, vmid in unfinished_steps.guests_with_paused_replication(db)}
-    at_risk = places.keys() & {*paused, *(old.guest.vmid for old in failback.old_volumes(db, held.host_id))}
-    sentences = []
-    if migrations := "; ".join(
+    safe = places.keys() - _with_old_volumes(db, held.host_id)
+    migrations = "; ".join(
         f"pvesh create /nodes/{node}/{guest.kind}/{guest.vmid}/migrate --target {held.node} "
         + _MIGRATE_OPTIONS[guest.kind]
         for guest in known_guests.everyone(db)
-        if guest.vmid in places.keys() - at_risk
-        and (node := places[guest.vmid].node or guest.node) != held.node
-    ):
-        sentences.append(f"To migrate its guests back, run `{migrations}`")
-    if at_risk:
-        sentences.append(
-            f"Save the old volumes of {known_guests.labels(db, at_risk)} on {held.node} before a migration, "
-            "which can overwrite them"
-        )
-    return ". ".join(sentences)
+        if guest.vmid in safe and (node := places[guest.vmid].node or guest.node) != held.node
+    )
+    command = migrations and f"To migrate its guests back, run `{migrations}`"
+    return command if safe == places.keys() else with_warning(db, held, command)
 
 
 def _on_cancel(context: Context, held: Holds) -> str:

@@ -4,6 +4,7 @@ from functools import partial
 
 from attrs import evolve
 
+from provd.cluster.drain.away import with_warning
 from provd.cluster.drain.migrate import GuestMigration
 from provd.cluster.drain.version_lag import why_too_old_for
 from provd.cluster.leave.leave import ClusterLeave
@@ -126,6 +127,11 @@ async def _end_maintenance_and_wait(context: Context) -> str:
     return message
 
 
+def _end_command(db: Db, held: Holds) -> str:
+    command = f"ha-manager crm-command node-maintenance disable {held.node}"
+    return with_warning(db, held, f"If HA has {held.node} in maintenance, run `{command}`")
+
+
 def _describe_maintenance(_: Db, held: Holds) -> str:
     if services := "".join(held.originals.values()):
         return f"The node is in HA maintenance, so HA keeps {services} on other nodes."
@@ -147,10 +153,7 @@ async def _return(context: Context) -> None:
 MAINTENANCE = HoldKind(
     name="maintenance",
     describe=_describe_maintenance,
-    command=lambda _, held: (
-        f"If HA has {held.node} in maintenance, run "
-        f"`ha-manager crm-command node-maintenance disable {held.node}`"
-    ),
+    command=_end_command,
     release=lambda context, _: _end_maintenance(context),
     step="end_maintenance",
     seconds=15,

@@ -118,6 +118,8 @@ def _may_have(db: Db, held: Holds) -> str:
 
 
 def _edit_advice(db: Db, held: Holds) -> str:
+    if any(one.key == UNRECORDED for one in _options(held.rows)):
+        return f"{_may_have(db, held)} Give `backup=1` to each of its volumes that belongs in its backups"
     edits = [
         f"remove {one}" if one.original is None else f"set {one.name}={one.original} in {one.key}"
         for one in _options(held.rows)
@@ -133,7 +135,7 @@ OPTION: HoldKind = HoldKind(
     seconds=UNDO_SECONDS + 5,
     on_cancel=lambda context, held: context.store.read(lambda db: OPTION.describe(db, held)),
     order=70,
-    can_dismiss=False,
+    instead_of_dismissal="`provd host repair {host}` undoes it, or says what prevents that.",
 )
 
 

@@ -191,6 +191,6 @@ NO_AUTOSTART = HoldKind(
     step=unfinished_steps.RELEASE_GUESTS,
     needs_node=True,
     order=0,
-    can_dismiss=False,
+    instead_of_dismissal="If provd no longer manages it, remove the host.",
 )
 """What stays of `DISABLED` on an only node after its answer file, until a new system has replaced the old."""

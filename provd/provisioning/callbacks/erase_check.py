@@ -107,8 +107,8 @@ class EraseCheck:
         return str(error)
 
     async def _is_listed(self, context: OperationContext) -> bool | None:
-        """Whether a cluster with quorum lists the node. None if it does not respond."""
-        with trio.move_on_after(ASK_SECONDS), suppress(ClusterFailed):
+        """Whether a cluster with quorum lists the node. None if it hangs."""
+        with trio.move_on_after(ASK_SECONDS) as waiting, suppress(ClusterFailed):
             cluster = await self.admin.cluster(context.password, avoid=context.node)
             return cluster.quorate and cluster.node(context.node) is not None
-        return None
+        return None if waiting.cancelled_caught else False

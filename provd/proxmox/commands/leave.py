@@ -30,7 +30,10 @@ _DISARM = """\
 [ -e "$key.disarmed-by-provd" ] || for unit in pve-ha-crm pve-ha-lrm; do
     ! systemctl -q is-enabled "$unit" || echo "$unit"
 done >"$key.units-of-provd"
-[ ! -e "$key" ] || mv -fT "$key" "$key.disarmed-by-provd" || exit
+[ ! -e "$key" ] || mv -fT "$key" "$key.disarmed-by-provd" || {
+    [ -e "$key.disarmed-by-provd" ] || rm -f "$key.units-of-provd"
+    exit 1
+}
 systemctl disable --now pve-ha-lrm pve-ha-crm
 sync "${key%/*}"
 """

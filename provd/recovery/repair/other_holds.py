@@ -1,12 +1,18 @@
 """The step of a repair that releases the holds which have no step of their own."""
 
+from functools import partial
+
 import trio
 
 from provd.domain.activity import Event
 from provd.domain.errors import OutsideFailed
 from provd.operations import holds
 from provd.operations.context import Context
+from provd.operations.holds import Holds
 from provd.operations.step import Step
+from provd.operations.unfinished import failure_message
+from provd.store import unfinished_steps
+from provd.store.host_changes import Change
 
 
 async def _release(context: Context) -> None:
@@ -25,8 +31,16 @@ async def _release(context: Context) -> None:
                 await holds.release(context, held)
         except (OutsideFailed, trio.TooSlowError) as exc:
             problems.append(str(exc) or f"{held.step} was not undone in time")
+            await context.app_state.change(partial(_note_failure, context, held, problems[-1]))
     if problems:
         raise context.incomplete(Event.CLUSTER_UNDO, "; ".join(problems))
+
+
+def _note_failure(context: Context, held: Holds, problem: str, change: Change) -> None:
+    """Add the error to the unfinished step of these holds, so that the result of the repair lists that."""
+    if held.step in unfinished_steps.steps(change.db, held.host_id):
+        failure = failure_message(RELEASE_HOLDS.title, problem)
+        unfinished_steps.put_failure(change.db, held.host_id, held.step, failure, context.operation.id)
 
 
 RELEASE_HOLDS = Step(

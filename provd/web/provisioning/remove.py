@@ -109,6 +109,8 @@ def _as_left(unfinished: UnfinishedStep) -> str:
     """Return the message of an unfinished step, without the promises that end with the removal."""
     if unfinished.step in (unfinished_steps.RETURN_OLD_SYSTEM, unfinished_steps.RELEASE_GUESTS):
         return "Its old system starts no guest, and provd no longer brings it back."
+    if unfinished.step.startswith("options_"):
+        return f"{unfinished.message} It lists this one on another host, if it has any."
     return unfinished.message
 
 

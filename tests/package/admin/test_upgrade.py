@@ -1,6 +1,7 @@
 """The configuration backups of earlier releases are converted once, and no failure loses one."""
 
 import json
+from unittest.mock import Mock
 
 import pytest
 import trio
@@ -9,7 +10,7 @@ from package.web.page_lab import host_in
 from provd.admin import upgrade
 from provd.domain.cluster.config_backup import NodeFacts
 from provd.domain.disks.contents import ZFS, Content
-from provd.domain.errors import StoreError
+from provd.domain.errors import ContentDamaged, StoreError
 from provd.domain.lifecycle import State
 from provd.host_os.config_backup.browse.diff_versions import MACHINE, machine_of
 from provd.host_os.config_backup.saved_system import SystemFiles
@@ -122,3 +123,11 @@ async def test_a_copy_that_differs_does_not_replace_the_old_one(parts, monkeypat
     monkeypatch.setattr(trees, "write", lambda writer, entries: write(writer, [*entries][1:]))
     await parts.admin.conversions.convert_backups()
     assert (row(parts), "differs from the old one" in alert(parts)) == (before, True)
+
+
+async def test_a_damaged_backup_is_not_tried_for_ever(parts, monkeypatch):
+    await store_old(parts, is_tree=True)
+    files = type(parts.admin.conversions.backup_files)
+    monkeypatch.setattr(files, "load", Mock(side_effect=ContentDamaged("an essential file is damaged")))
+    await parts.admin.conversions.convert_backups()
+    assert (alert(parts), parts.store.read(config_backup.with_old_form)) == ("", [])

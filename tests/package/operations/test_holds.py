@@ -8,6 +8,7 @@ import pytest
 from package.web.page_lab import host_in
 from provd.cluster.connect.forget import not_undone
 from provd.cluster.drain.away import put_guest
+from provd.cluster.drain.steps import MAINTENANCE
 from provd.cluster.guests.temporary_options import OPTION, record
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.temporary_options import TemporaryOption
@@ -81,6 +82,7 @@ async def test_a_repair_releases_what_the_undo_could_not(parts, context):
     assert parts.store.read(lambda db: why_no_repair(db, Mock(), context.host)) == ""
     with pytest.raises(Incomplete, match="no response"):
         await RELEASE_HOLDS.do(context)
+    assert parts.store.read(lambda db: unfinished_steps.failed_in(db, context.operation.id)) == {TIMER.name}
     START.side_effect = None
     await RELEASE_HOLDS.do(context)
     assert not context.has_unfinished(TIMER.name)
@@ -144,6 +146,8 @@ def test_no_migration_is_printed_that_could_overwrite_an_old_volume(db):
         put_guest(db, host.id, vmid, "pve2", may_restart=False)
     rescued = RescuedGuest(vmid=101, kind="qemu", name="", at=now(), settings={})
     failback.put_unused_volumes(db, host.id, rescued.unused_volumes([OldVolume(key="scsi0", name="a:b")]))
-    [advice] = not_undone(db)
+    MAINTENANCE.put(db, host.id, {"pve1": "vm:101"})
+    end_of_maintenance, advice = not_undone(db)
+    assert re.match("First save the old volumes of VM 101 .*node-maintenance disable", end_of_maintenance)
     assert re.findall(r"/qemu/(\d+)/migrate", advice) == ["100"]
-    assert "Save the old volumes of VM 101" in advice
+    assert "First save the old volumes of VM 101" in advice
