@@ -59,7 +59,7 @@ class Conversions:
         await self.convert_backups()
         await self._attempt(_DRIVERS, self.images.add_missing_drivers)
         # An operation can have copied an old backup meanwhile.
-        while self._problems or self.backup_files.store.read(config_backup.with_old_form):
+        while self._problems or any(self.backup_files.store.read(config_backup.with_old_form)):
             await trio.sleep(RETRY_SECONDS if self._problems else 0)
             await self.convert_backups()
             if _DRIVERS in self._problems:
