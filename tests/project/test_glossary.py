@@ -30,7 +30,7 @@ AS_IN_PROXMOX = (
     "in that snapshot may be erased",
 )
 NOT_PROSE = re.compile(
-    r"\b(SELECT|INSERT|UPDATE|DELETE|JOIN)\b|\$\(|\.id = \?|^(host|cluster) \w+$|(?i:^network boot$)"
+    r"\b(SELECT|INSERT|UPDATE|DELETE|JOIN|ALTER)\b|\$\(|\.id = \?|^(host|cluster) \w+$|(?i:^network boot$)"
     r'|^"\w+": $'
 )
 

@@ -48,6 +48,10 @@ ENABLE_SERVICES = (
 )
 
 
+async def _disarm(session: Session) -> Completed:
+    return await session.run(leave_commands.disarm_command())
+
+
 @frozen(eq=False)
 class ClusterLeave:
     """Drains a node and removes it from the cluster, or undoes that after a failure."""
@@ -103,7 +107,7 @@ class ClusterLeave:
 
     # --- out of the cluster ---
 
-    async def take_offline(self, context: OperationContext, disarm: Disarm) -> None:
+    async def take_offline(self, context: OperationContext, disarm: Disarm = _disarm) -> None:
         """Disable and stop the cluster services of a running node, which keeps its entry.
 
         The caller holds the membership lock. Raises `SshFailed` and `ClusterFailed`.
@@ -302,10 +306,6 @@ class ClusterLeave:
             except trio.TooSlowError as exc:
                 raise SshFailed("it does not answer") from exc
             yield session
-
-
-async def _disarm(session: Session) -> Completed:
-    return await session.run(leave_commands.disarm_command())
 
 
 async def _disable_services(context: OperationContext, session: Session, disarm: Disarm) -> None:

@@ -107,7 +107,7 @@ async def test_killed_after_each_step(tmp_path: Path) -> None:
 
 HANGS_AT_FIRST_REBOOT = """\
 #!/bin/sh
-case "$*" in *" reboot "*) rm "$0" ;; *) exec /bin/sh "$@" ;; esac
+case "$4" in reboot) rm "$0" ;; *) exec /bin/sh "$@" ;; esac
 while echo; do sleep 0.1; done
 """
 

@@ -218,8 +218,7 @@ async def test_does_not_remove_a_node_that_cannot_be_disarmed(world: World) -> N
     (world.root("pve2") / "etc/corosync/authkey.disarmed-by-provd/x").mkdir(parents=True)
     node = await world.leaver("pve2")
     with pytest.raises(SshFailed, match="could not be disabled"):
-        await world.cluster_leave.take_offline(node, after_login := AsyncMock())
-    after_login.assert_awaited_once()
+        await world.cluster_leave.take_offline(node)
     async with trio.open_nursery() as nursery:
         nursery.start_soon(world.cluster_leave.leave_for_good, node)
         await world.reported(Event.HOST_POWER_OFF_NEEDED)
@@ -251,8 +250,8 @@ async def test_removes_a_node_that_is_off(world: World) -> None:
     node = await world.leaver("pve2")
     await world.lab.off("pve2")
     with pytest.raises(SshFailed):
-        await world.cluster_leave.take_offline(node, after_login := AsyncMock())
-    after_login.assert_not_awaited()
+        await world.cluster_leave.take_offline(node, disarm := AsyncMock())
+    disarm.assert_not_awaited()
     assert "pve2" in world.nodes()
     for _ in range(2):
         await world.cluster_leave.leave_when_offline(node)

@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 
 from package.web.page_lab import Page, active, end, get, host_in, html, planned_host_in
-from provd.cluster.drain.away import put_guest
+from provd.cluster.drain.away import forget_guest, put_guest
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Reason
 from provd.domain.lifecycle import Fact, State
@@ -77,7 +77,7 @@ async def test_shows_only_what_still_holds(parts, event, current):
 
 async def test_guests_that_another_operation_has_returned_are_not_away(parts):
     host = await stopped(parts)
-    await parts.store.write(lambda db: unfinished_steps.forget_guest(db, host.id, 111))
+    await parts.store.write(lambda db: forget_guest(db, host.id, 111))
     assert unfinished_steps.GUESTS_AWAY not in Page(await html(parts, "/ops/1")).text
 
 
