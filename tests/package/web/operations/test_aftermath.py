@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 
 from package.web.page_lab import Page, active, end, get, host_in, html, planned_host_in
-from provd.cluster.drain.away import forget_guest, put_guest
+from provd.cluster.drain.away import GUESTS_AWAY, forget_guest, put_guest
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Reason
 from provd.domain.lifecycle import Fact, State
@@ -78,7 +78,7 @@ async def test_shows_only_what_still_holds(parts, event, current):
 async def test_guests_that_another_operation_has_returned_are_not_away(parts):
     host = await stopped(parts)
     await parts.store.write(lambda db: forget_guest(db, host.id, 111))
-    assert unfinished_steps.GUESTS_AWAY not in Page(await html(parts, "/ops/1")).text
+    assert GUESTS_AWAY not in Page(await html(parts, "/ops/1")).text
 
 
 async def test_a_cancellation_and_its_guests_are_named_once(parts):
