@@ -13,7 +13,7 @@ from attrs import define
 from deploy.lab.cluster import HaResource
 from package.proxmox.admin_lab import KILL_OWN_SSHD, PASSWORD, Lab, open_admin
 from provd.cluster.leave import remove_node
-from provd.cluster.leave.leave import ClusterLeave
+from provd.cluster.leave.leave import ClusterLeave, _disarm
 from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -218,7 +218,8 @@ async def test_does_not_remove_a_node_that_cannot_be_disarmed(world: World) -> N
     (world.root("pve2") / "etc/corosync/authkey.disarmed-by-provd/x").mkdir(parents=True)
     node = await world.leaver("pve2")
     with pytest.raises(SshFailed, match="could not be disabled"):
-        await world.cluster_leave.take_offline(node)
+        await world.cluster_leave.take_offline(node, disarm := AsyncMock(side_effect=_disarm))
+    disarm.assert_awaited_once()
     async with trio.open_nursery() as nursery:
         nursery.start_soon(world.cluster_leave.leave_for_good, node)
         await world.reported(Event.HOST_POWER_OFF_NEEDED)
