@@ -15,7 +15,7 @@ from provd.provisioning.rebuild import operation as rebuild
 from provd.provisioning.rebuild import rejoin
 from provd.provisioning.rebuild.steps.temporary_key import can_retry
 from provd.provisioning.remove import operation as removal
-from provd.provisioning.resume.catch_up import record_departure, record_moved_guests
+from provd.provisioning.resume.catch_up import record_departure, record_moved_guests, record_stopped_ceph
 from provd.provisioning.resume.comparison import require_current
 from provd.provisioning.selftest import operation as selftest
 from provd.provisioning.wipe import operation as wipe
@@ -59,8 +59,9 @@ async def _before_resume(context: Context) -> None:
 
 
 async def _before_cancel(context: Context) -> None:
-    """Before a paused operation is cancelled, record whether its guests have moved and its node has left."""
+    """Before a paused operation is cancelled, record what it may have done to guests, Ceph and node."""
     await record_moved_guests(context)
+    await record_stopped_ceph(context)
     await record_departure(context)
 
 

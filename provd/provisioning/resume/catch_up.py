@@ -6,7 +6,7 @@ from functools import partial
 import trio
 from attrs import evolve
 
-from provd.cluster.ceph.steps import note_lost_services
+from provd.cluster.ceph.steps import CEPH_STOPPED, NOOUT, STOP_CEPH, note_lost_services
 from provd.cluster.drain.away import put_guest
 from provd.cluster.drain.steps import MOVE_GUESTS
 from provd.domain.errors import ClusterFailed
@@ -15,7 +15,7 @@ from provd.domain.provisioning.restore import Restore
 from provd.operations.context import Context
 from provd.provisioning.rebuild.steps import restore
 from provd.provisioning.resume.comparison import SECONDS, read_cluster
-from provd.store import unfinished_steps
+from provd.store import steps, unfinished_steps
 from provd.store.cluster import baselines, departures
 from provd.store.guests import guests_away
 from provd.store.host_changes import Change
@@ -52,6 +52,17 @@ async def record_moved_guests(context: Context) -> None:
 
     if places:
         await context.app_state.change(write)
+
+
+async def record_stopped_ceph(context: Context) -> None:
+    """Take the holds of a step that was about to stop Ceph. The backup of provd before that step lacks them.
+
+    Their release changes nothing if the step has not got that far.
+    """
+    rows = context.store.read(lambda db: steps.of(db, context.operation.id))
+    if any(row.name == STOP_CEPH.name and row.started and row.outcome is None for row in rows):
+        for kind in (CEPH_STOPPED, NOOUT):
+            await kind.take(context, {context.node: ""})
 
 
 async def record_departure(context: Context) -> None:

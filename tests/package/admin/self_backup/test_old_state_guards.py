@@ -69,6 +69,20 @@ async def test_a_superseded_provd_only_names_what_is_left(parts, monkeypatch):
     assert "undoes nothing" in parts.sequencer.cancel_effects(operation)[0]
 
 
+async def test_a_cancel_undoes_the_stop_of_ceph_that_a_restored_database_lacks(parts, admin, monkeypatch):
+    monkeypatch.setattr("provd.cluster.ceph.steps._end_noout", end_noout := AsyncMock())
+    operation = await recorded(parts, Kind.REBUILD, Stage.ASKED)
+    row = StepRow(name=STOP_CEPH.name, title="", phase="", started_at=now())
+    await parts.store.write(lambda db: steps.put(db, operation.id, [row]))
+    admin.cluster.return_value = OFFLINE
+    await parts.sequencer.before_cancel(operation)
+    effects = " ".join(parts.sequencer.cancel_effects(operation))
+    assert all(text in effects for text in ("clears `noout` for pve1", "creates the Ceph monitor"))
+    await parts.sequencer.undo(operation, Outcome.CANCELLED, Reason("cancelled"))
+    end_noout.assert_awaited_once()
+    assert not parts.sequencer.services.context(operation).has_unfinished(NOOUT.step)
+
+
 async def test_a_replica_does_not_set_up_a_node_again(parts, admin, monkeypatch):
     monkeypatch.setattr(Sequencer, "run", run := AsyncMock(side_effect=Superseded("it ran")))
     await host_in(parts, State.FIRST_BOOT)
