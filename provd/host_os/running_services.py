@@ -15,6 +15,7 @@ from provd.system.ssh.ssh_client import Completed
 _SCRIPT = files(__package__).joinpath("running_services.sh").read_text()
 
 AUDIT_COMMAND = shell(HEAD + "dpkg --audit || [ $? = 1 ]")
+JOBS_COMMAND = shell("systemctl list-jobs --no-legend")
 
 
 def running_command() -> str:
@@ -41,6 +42,13 @@ def parse_running(done: Completed) -> Running:
         down=texts("down"),
         stops=tuple(StopTask(int(guest) if guest.isdecimal() else None, upid) for guest, _, upid in stops),
         unread=texts("unread"),
+    )
+
+
+def parse_starting(done: Completed) -> list[str]:
+    """Return the cluster services that systemd is still starting, from the output of `JOBS_COMMAND`."""
+    return re.findall(
+        r"(?m)^ *\d+ +(pve-cluster|corosync|pvedaemon|pveproxy|pvestatd)\.service +start ", done.stdout
     )
 
 

@@ -17,7 +17,14 @@ from provd.domain.text.wording import duration, listed
 from provd.domain.updates.packages import Running
 from provd.host_os.apt.checks import FINISH_PACKAGES
 from provd.host_os.apt.run import update_progress
-from provd.host_os.running_services import AUDIT_COMMAND, parse_running, parse_unfinished, running_command
+from provd.host_os.running_services import (
+    AUDIT_COMMAND,
+    JOBS_COMMAND,
+    parse_running,
+    parse_starting,
+    parse_unfinished,
+    running_command,
+)
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.store import operations, steps
@@ -31,10 +38,10 @@ SETTLE_SECONDS = 300.0
 """How long the services and storages of a node may need after it answers."""
 
 
-class _StartsGuests(ClusterFailed):
-    """Raised while the node still starts its guests.
+class _StillStarts(ClusterFailed):
+    """Raised while the node still starts its services or its guests.
 
-    pvescheduler waits for that, and so does a storage that one of them serves.
+    pvescheduler waits for the guests, and so does a storage that one of them serves.
     """
 
 
@@ -70,6 +77,9 @@ async def _problem(context: Context, before: Running | None, change: str) -> str
     for the message, like `the update`.
     """
     context.forget_logins()  # apt or the reboot may have changed sshd or the firewall.
+    # The full reading starts a Perl program, which would slow the boot down.
+    if starting := parse_starting(await context.ask(JOBS_COMMAND)):
+        raise _StillStarts(f"it still starts {listed(sorted(starting))}")
     running = await _read(context)
     if running.stopped:
         return f"these services do not run: {', '.join(running.stopped)}"
@@ -86,7 +96,7 @@ async def _problem(context: Context, before: Running | None, change: str) -> str
         running = evolve(running, guests=tuple(await _running_guests(context)))
     lost = context.store.read(lambda db: before.lost_in(running, partial(known_guests.label, db)))
     if lost and (await restart_of(context).progress()).starts_guests:
-        raise _StartsGuests("it still starts its guests")
+        raise _StillStarts("it still starts its guests")
     return f"this worked before {change}: {listed(lost, 20)}" if lost else ""
 
 
@@ -110,7 +120,7 @@ async def _verify(context: Context) -> None:
     """Wait until the node is online and works as before its update or reboot.
 
     It then checks the packages after a failed update and the node's certificate, and releases the membership
-    lock. Raises `DeadlinePassed` if a problem remains. The wait is longer while the node starts its guests.
+    lock. Raises `DeadlinePassed` if a problem remains. The wait is longer while the node still boots.
     """
     node = context.node
     admin = context.services.admin
@@ -130,7 +140,7 @@ async def _verify(context: Context) -> None:
                 problem = await _problem(context, before, change)
             except ClusterFailed as exc:
                 problem = str(exc)
-                if isinstance(exc, _StartsGuests):
+                if isinstance(exc, _StillStarts):
                     timeout.deadline = min(trio.current_time(), latest) + SETTLE_SECONDS
             if problem:
                 if problem not in reported:
