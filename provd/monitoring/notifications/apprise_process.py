@@ -10,7 +10,7 @@ import os
 import ssl
 import sys
 
-from apprise import Apprise, LogCapture
+from apprise import Apprise, LogCapture, OverflowMode
 
 
 def main() -> None:
@@ -25,9 +25,13 @@ def main() -> None:
     message = json.load(sys.stdin)
     services = Apprise()
     with LogCapture(level=logging.WARNING, fmt="%(message)s") as log:  # type: ignore[no-untyped-call]
-        if not services.add(message.pop("url")):
+        if not services.add(url := message.pop("url")):
             reason = log.getvalue().partition("\n")[0].rstrip(".")
             sys.exit(f"apprise cannot use this URL: {reason}. See https://appriseit.com/services/")
+        # By default, apprise sends a message that is too long, and the service refuses it.
+        for service in services.find():
+            if service.overflow_mode == OverflowMode.UPSTREAM and "overflow=" not in url:
+                service.overflow_mode = OverflowMode.SPLIT
         if not services.notify(**message):
             sys.exit(log.getvalue().strip() or "the service did not accept the message")
 

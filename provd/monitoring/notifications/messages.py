@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.activity import Activity, Event
 from provd.domain.notifications import TOPICS, Topic
@@ -15,7 +15,7 @@ from provd.domain.updates.rollout import ROLLOUT_KINDS, title_of
 MOST_LISTED = 10
 """The most events that one message lists. The others are counted."""
 LONGEST_ENTRY = 300
-"""The most characters of each event in a list. Telegram accepts 4096 in a message, Discord 2000."""
+"""The most characters of each event in a list. apprise splits a message that is too long for its service."""
 
 URGENCY = (
     Topic.IDENTITY,
@@ -187,3 +187,10 @@ def message_of(news: Sequence[News], missed: int, dashboard_url: str) -> Message
         title=f"provd: {title or 'missed notifications'}",
         text="\n".join([*listed, *notes, dashboard_url]),
     )
+
+
+def without_details(news: Sequence[News], message: Message) -> Message:
+    """Return what takes the place of a message that its service refuses: only the titles of its events."""
+    titles = dict.fromkeys(item.title for item in sorted(news, key=lambda item: URGENCY.index(item.topic)))
+    note = "The details could not be sent. They are in the dashboard."
+    return evolve(message, text="\n".join([*list(titles)[:MOST_LISTED], note]))

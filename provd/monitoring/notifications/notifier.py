@@ -29,8 +29,9 @@ from provd.domain.notifications import ENDS, Topic
 from provd.domain.operations import Operation
 from provd.domain.text.secrets import Secret
 from provd.monitoring.notifications import apprise_client, webhook
-from provd.monitoring.notifications.messages import TEST, News, message_of, news_of
+from provd.monitoring.notifications.messages import TEST, News, message_of, news_of, without_details
 from provd.monitoring.notifications.outbox import OLDEST, Batch, Outbox, Standing, identity
+from provd.monitoring.notifications.refusals import Overtaker
 from provd.monitoring.notifications.update_results import with_result
 from provd.operations.supervisor import keep_running
 from provd.store import activity, operations
@@ -46,6 +47,8 @@ from provd.system.http.http_client import open_client
 PAUSE_SECONDS = 60.0
 """The minimum time between two messages to a person."""
 SEND_SECONDS = 60.0
+PLAIN_ATTEMPTS = 3
+"""After so many failures, provd looks for a way past a notification that its target refuses."""
 
 NOTIFY = BackgroundJob(
     name="notify",
@@ -207,6 +210,7 @@ class Notifier:
     async def _serve_target(self, target: Recipient) -> None:
         """Deliver the outbox of one target until cancelled, retrying failures with growing pauses."""
         outbox = self._outboxes[target.name]
+        overtaker = Overtaker(outbox, partial(self._deliver, target))
         attempts = 0
         while True:
             changed = self._app_state.news_signal.next()
@@ -222,20 +226,47 @@ class Notifier:
                     await changed.wait()
                 continue
             try:
-                await self._deliver(target, batch)
+                if attempts < PLAIN_ATTEMPTS:
+                    await self._deliver(target, batch)
+                    outbox.remove(batch)
+                else:
+                    await self._get_past(target, batch, overtaker)
             except NotificationFailed as exc:
                 attempts += 1
                 pause = retry_delay(attempts)
+                if isinstance(exc, webhook.EventRefused):  # The next event should not wait for long.
+                    pause = min(pause, PAUSE_SECONDS)
                 await self._note_failure(outbox, str(exc), pause)
             else:
                 attempts = 0
                 pause = PAUSE_SECONDS if target.key is None else 0.0
-                outbox.remove(batch)
                 await self._note_success(outbox)
             with trio.move_on_after(pause):
                 await works.wait()
 
-    async def _deliver(self, target: Recipient, batch: Batch) -> None:
+    async def _get_past(self, target: Recipient, batch: Batch, overtaker: Overtaker) -> None:
+        """Try again a batch that keeps failing, and get past it if the target only refuses that.
+
+        A person then gets its titles, and a program the later events. Raises `NotificationFailed`.
+        """
+        try:
+            await self._deliver(target, batch)
+        except webhook.EventRefused as exc:
+            if (dropped := await overtaker.overtake(batch, self.standing)) is None:
+                raise
+            for line in dropped:
+                message = f"{target.name} takes later events, but not this one ({exc}): {line.message}"
+                await self._save(
+                    NewActivity(event=Event.NOTIFICATION_FAILED, message=message, level=Level.WARNING)
+                )
+            return
+        except NotificationFailed:
+            if target.key is not None:
+                raise
+            await self._deliver(target, batch, has_details=False)
+        overtaker.outbox.remove(batch)
+
+    async def _deliver(self, target: Recipient, batch: Batch, *, has_details: bool = True) -> None:
         """Send a batch to the target: as one apprise message, or its first event as a webhook request.
 
         Raises `NotificationFailed`.
@@ -249,7 +280,10 @@ class Notifier:
         )
         with deadline():
             if target.key is None:
-                await apprise_client.send(target.url, message_of([*map(_dated, news)], batch.expired, url))
+                message = message_of([*map(_dated, news)], batch.expired, url)
+                await apprise_client.send(
+                    target.url, message if has_details else without_details(news, message)
+                )
             else:
                 await post(target, _message_id(news[0].line), document_of(news[0]))
 

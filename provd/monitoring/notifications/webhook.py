@@ -12,6 +12,12 @@ from provd.system.http.http_client import AsyncClient, HTTPError, InvalidURL, de
 
 PREFIX = "whsec_"
 KEY_BYTES = range(24, 65)
+REFUSALS = frozenset({400, 409, 413, 415, 422, 500})
+"""The statuses that can depend on the event. The others are about the webhook as a whole."""
+
+
+class EventRefused(NotificationFailed):
+    """The webhook has refused this event, and may take others."""
 
 
 def parse_key(secret: Secret) -> bytes:
@@ -48,7 +54,8 @@ async def send(client: AsyncClient, url: Secret, key: bytes, message_id: str, bo
     try:
         async with client.stream("POST", url.reveal(), content=body, headers=headers) as response:
             if not response.is_success:
-                raise NotificationFailed(f"the webhook answered {response.status_code}")
+                kind = EventRefused if response.status_code in REFUSALS else NotificationFailed
+                raise kind(f"the webhook answered {response.status_code}")
     except (HTTPError, InvalidURL) as exc:
         raise NotificationFailed(
             without(url, f"the webhook cannot be reached: {describe_failure(exc)}")

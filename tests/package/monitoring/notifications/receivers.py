@@ -4,7 +4,7 @@ import json
 import queue
 import ssl
 import warnings
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from email import message_from_bytes, policy
 from functools import partial
@@ -44,6 +44,8 @@ class WebServer:
     status: int = 200
     answer: bytes = b"{}"
     tls: ssl.SSLContext | None = None
+    refuses: Callable[[Request], bool] = lambda _: False
+    """Such a request gets the status 400, and is not kept."""
     requests: queue.Queue[Request] = field(factory=queue.Queue)
 
     async def received(self) -> Request:
@@ -57,7 +59,10 @@ class WebServer:
             def do_POST(self) -> None:
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 headers = {name.lower(): value for name, value in self.headers.items()}
-                receiver.requests.put(Request(self.path, headers, body))
+                if receiver.refuses(request := Request(self.path, headers, body)):
+                    self.send_error(400)
+                    return
+                receiver.requests.put(request)
                 self.send_response(receiver.status)
                 self.send_header("Content-Length", str(len(receiver.answer)))
                 self.end_headers()

@@ -1,6 +1,7 @@
-"""apprise trusts the same certificates as the rest of provd."""
+"""apprise trusts the same certificates as the rest of provd, and keeps to the limits of a service."""
 
 import pytest
+from attrs import evolve
 
 from package.monitoring.notifications.receivers import WebServer
 from provd.domain.errors import NotificationFailed
@@ -22,3 +23,13 @@ async def test_sends_only_to_servers_that_the_system_trusts(tmp_path, monkeypatc
         monkeypatch.setenv("SSL_CERT_FILE", str(certificate))
         await send(url, TEST)
         assert (await ntfy.received()).json["title"] == TEST.title
+
+
+async def test_a_message_that_is_too_long_for_its_service_arrives_in_parts():
+    """Of the services that can run on loopback, Mattermost has a limit like Discord's: 4,000 characters."""
+    lines = [f"line {number} {'x' * 280}" for number in range(30)]
+    chat = WebServer(refuses=lambda request: len(request.json["text"]) > 4000)
+    with chat.up():
+        await send(Secret(f"mmost://127.0.0.1:{chat.port}/token"), evolve(TEST, text="\n".join(lines)))
+    parts = [request.json["text"] for request in chat.requests.queue]
+    assert all(sum(line in part for part in parts) == 1 for line in lines)

@@ -2,6 +2,7 @@
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -17,7 +18,7 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import NotFound, NotificationFailed, Reason
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind, Outcome
-from provd.monitoring.notifications import webhook
+from provd.monitoring.notifications import notifier, webhook
 from provd.parts import Parts
 from provd.store import activity, operations
 from provd.store.host_changes import Change
@@ -161,3 +162,45 @@ async def test_an_invalid_url_is_reported(tmp_path: Path) -> None:
         message = await noted(parts, Event.NOTIFICATION_FAILED)
         assert "mail was not notified" in message
         assert "pa[ss" not in message
+
+
+@pytest.fixture
+def no_pauses(monkeypatch):
+    monkeypatch.setattr(notifier, "retry_delay", lambda _: 0.01)
+    monkeypatch.setattr(notifier, "PLAIN_ATTEMPTS", 1)
+
+
+@pytest.mark.usefixtures("no_pauses")
+async def test_a_person_gets_the_titles_of_a_message_that_is_always_refused(tmp_path):
+    ntfy = WebServer(refuses=lambda request: b"Attach a screen" in request.body)
+    with ntfy.up():
+        async with provd_with(tmp_path, phone={"url": f"ntfy://127.0.0.1:{ntfy.port}/machines"}) as parts:
+            await ends(parts, await register(parts, "pve1"))
+            text = (await ntfy.received()).json["message"]
+    assert "Rebuild of pve1 failed" in text
+    assert "They are in the dashboard" in text
+
+
+@pytest.mark.usefixtures("no_pauses")
+async def test_an_event_that_a_webhook_always_refuses_holds_no_other_back(tmp_path):
+    hook = WebServer(refuses=lambda request: request.json["data"]["hostname"] == "pve1")
+    with hook.up():
+        target = {"webhook": f"http://127.0.0.1:{hook.port}/", "secret": SECRET}
+        async with provd_with(tmp_path, program=target) as parts:
+            hosts = [await register(parts, f"pve{n}", n) for n in range(1, 4)]
+            await ends(parts, *hosts)
+            assert [(await hook.received()).json["data"]["hostname"] for _ in range(2)] == ["pve2", "pve3"]
+            rows = parts.store.read(lambda db: activity.with_events(db, 0, [Event.NOTIFICATION_FAILED], 9))
+    assert sum("takes later events, but not this one" in row.message for row in rows) == 1
+
+
+@pytest.mark.usefixtures("no_pauses")
+async def test_a_webhook_that_refuses_everything_for_a_while_loses_nothing(tmp_path):
+    attempts = count()
+    hook = WebServer(refuses=lambda _: next(attempts) < 8)
+    with hook.up():
+        target = {"webhook": f"http://127.0.0.1:{hook.port}/", "secret": SECRET}
+        async with provd_with(tmp_path, program=target) as parts:
+            await ends(parts, *[await register(parts, f"pve{n}", n) for n in range(1, 4)])
+            names = [(await hook.received()).json["data"]["hostname"] for _ in range(3)]
+    assert names == ["pve1", "pve2", "pve3"]
