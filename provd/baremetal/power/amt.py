@@ -14,6 +14,7 @@ from provd.baremetal.power.pinned_client import open_pinned, request_with_digest
 from provd.domain.baremetal.power import Amt, PowerFailed, PowerState
 from provd.domain.text.secrets import Secret
 from provd.store.database import Store
+from provd.system.http.http_client import DigestAuth
 
 SOAP = "{http://www.w3.org/2003/05/soap-envelope}"
 ADDRESSING = "{http://schemas.xmlsoap.org/ws/2004/08/addressing}"
@@ -107,7 +108,7 @@ class AmtDriver:
                 client,
                 "POST",
                 url,
-                (amt.username, self.password.reveal()),
+                DigestAuth(amt.username, self.password.reveal()),
                 content=_envelope(url, action, kind, body),
                 headers={"Content-Type": "application/soap+xml;charset=UTF-8"},
             )

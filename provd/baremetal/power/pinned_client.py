@@ -46,11 +46,14 @@ async def open_pinned(store: Store, url: str) -> AsyncIterator[AsyncClient]:
 
 
 async def request_with_digest(
-    client: AsyncClient, method: str, url: str, login: tuple[str, str], **more: Any
+    client: AsyncClient, method: str, url: str, login: DigestAuth, **more: Any
 ) -> Response:
-    """Send an HTTP request with Digest authentication. Raises `PowerFailed` for an unsupported challenge."""
+    """Send an HTTP request with Digest authentication. Raises `PowerFailed` for an unsupported challenge.
+
+    `login` keeps the challenge for the next request.
+    """
     try:
-        return await client.request(method, url, auth=DigestAuth(*login), **more)
+        return await client.request(method, url, auth=login, **more)
     except (KeyError, ValueError, NotImplementedError) as exc:  # httpx raises these for odd challenges
         raise PowerFailed(f"{origin_of(url)} asks for an unsupported kind of Digest authentication") from exc
 

@@ -4,12 +4,11 @@ import os
 from collections.abc import Mapping, Sequence
 from subprocess import CompletedProcess
 
-import trio
-
 from provd.domain.baremetal.power import PowerFailed
 from provd.domain.text.secrets import Secret, without
 from provd.domain.text.untrusted_json import one_line
 from provd.system.installation import in_docker
+from provd.system.programs import TooMuchOutput, run_limited
 
 SEARCHED = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 PACKAGES = {"ipmitool": "ipmitool", "fence": "fence-agents"}
@@ -21,17 +20,16 @@ async def run(
 ) -> "CompletedProcess[bytes]":
     """Run a program in a minimal environment, and return its output and exit status, whatever that is.
 
-    Raises `PowerFailed` if the program cannot be started.
+    Raises `PowerFailed` if the program cannot be started, or prints too much.
     """
     try:
-        return await trio.run_process(
+        return await run_limited(
             command,
-            stdin=stdin.encode(),
-            env={"PATH": SEARCHED, "LANG": "C.UTF-8", "HOME": "/nonexistent", **(environ or {})},
-            capture_stdout=True,
-            capture_stderr=True,
-            check=False,
+            stdin.encode(),
+            {"PATH": SEARCHED, "LANG": "C.UTF-8", "HOME": "/nonexistent", **(environ or {})},
         )
+    except TooMuchOutput as exc:
+        raise PowerFailed(str(exc)) from exc
     except FileNotFoundError as exc:
         package = next((name for start, name in PACKAGES.items() if command[0].startswith(start)), None)
         advice = f": apt install {package}" if package else ""

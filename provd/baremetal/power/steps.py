@@ -18,24 +18,38 @@ from provd.domain.baremetal.power import (
 
 PAUSE_SECONDS = 10.0
 """The pause between off and on at an outlet: power supplies hold some charge."""
+ON_SECONDS = 60.0
+"""How long a reset tries to switch the machine on again."""
+ON_PAUSES = (2.0, 5.0, 10.0)
 
 
 async def power_cycle(driver: Driver, settings: DriverSettings) -> None:
-    """Reset a machine in steps: off, a pause, then on.
+    """Reset a machine in steps: off, a pause, then on. Raises `PowerFailed`.
 
-    If the driver reports states but does not confirm the off state, raises `PowerFailed` after switching on.
+    It also switches on after a failure or a cancellation, because only the reply to `off` may be lost.
     """
-    await driver.off()
-    unconfirmed = None
-    if settings.reports_state:
+    try:
+        await driver.off()
         try:
-            await wait_for_state(driver, settings.name, PowerState.OFF)
-        except PowerFailed as exc:
-            unconfirmed = exc  # The state may be wrong, and a reset must not leave the machine off.
-    await trio.sleep(PAUSE_SECONDS)
-    await driver.on()
-    if unconfirmed is not None:
-        raise unconfirmed
+            if settings.reports_state:
+                await wait_for_state(driver, settings.name, PowerState.OFF)
+        finally:
+            await trio.sleep(PAUSE_SECONDS)
+    finally:
+        await _switch_on_again(driver)
+
+
+async def _switch_on_again(driver: Driver) -> None:
+    """Switch the machine on, in several attempts that no cancellation ends. Raises `PowerFailed`."""
+    failure = f"no answer within {ON_SECONDS:.0f} s"
+    with trio.move_on_after(ON_SECONDS, shield=True):
+        for pause in (0, *ON_PAUSES):
+            await trio.sleep(pause)
+            try:
+                return await driver.on()
+            except PowerFailed as exc:
+                failure = str(exc)
+    raise PowerFailed(f"{failure}. The reset may have left the machine off: switch it on")
 
 
 class StepDriver(ABC):
@@ -63,6 +77,8 @@ class StepDriver(ABC):
         """Run the configured `reset` step, or without one switch the machine off, pause, and switch it on."""
         if self.settings.reset is not None:
             await self._run("reset")
+        elif self.settings.off is None:
+            raise NotSupported(f"{self.settings.name} has no setting for `off`")
         else:
             await power_cycle(self, self.settings)
 

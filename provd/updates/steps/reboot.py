@@ -229,12 +229,17 @@ async def _reset_once(context: Context) -> bool:
     except ClusterFailed:
         return False
     for driver in power.drivers(host):
-        with suppress(PowerFailed):
+        try:
             if await power.state(host, driver) is not PowerState.OFF:
                 await power.send(host, driver, PowerAction.RESET)
                 message = f"{context.node} hangs, and was reset through {driver.name} to start the old kernel"
                 await context.report(Event.HOST_RESET_AFTER_HANG, message, Level.WARNING)
                 return True
+        except PowerFailed as exc:
+            message = f"{context.node} hangs, and could not be reset: {exc}"
+            rows = read(lambda db: activity.milestones(db, context.operation.id, [Event.HOST_POWER]))
+            if all(row.message != message for row in rows):  # Each poll tries again.
+                await context.report(Event.HOST_POWER, message, Level.WARNING)
     return False
 
 

@@ -13,6 +13,10 @@ class Shelly(Device):
 
     def __init__(self):
         super().__init__(Requests)
+        self.logins = []
+        """The kind of each request's login."""
+        self.busy = []
+        """The ends of the paths for which it answers 429, each once."""
         self.settings = {
             "driver": "http",
             "on": f"{self.url}{SET}true",
@@ -28,6 +32,11 @@ class Shelly(Device):
 class Requests(Handler):
     def do_GET(self):  # noqa: N802
         plug = self.server
+        plug.logins.append(self.headers.get("Authorization", "none").split()[0])
+        if plug.busy and self.path.endswith(plug.busy[0]):
+            del plug.busy[0]
+            self.respond(429)
+            return
         if not self.require_digest("shellyplusplugs", plug.algorithm):
             return
         if self.path.startswith(SET):

@@ -4,7 +4,7 @@ from pathlib import Path
 import pytest
 
 from package.baremetal.power.machine import Control, Machine
-from provd.baremetal.power import confirmation, steps
+from provd.baremetal.power import confirmation, http_calls, steps
 from provd.domain.hosts import HostOptions, Mac
 from provd.store import hosts
 from provd.store.change_signal import ChangeSignal
@@ -29,3 +29,5 @@ def no_waiting(monkeypatch):
     monkeypatch.setattr(steps, "PAUSE_SECONDS", 0)
     monkeypatch.setattr(confirmation, "POLL_SECONDS", 0)
     monkeypatch.setattr(confirmation, "CONFIRM_SECONDS", 0)
+    monkeypatch.setattr(steps, "ON_PAUSES", (0,) * len(steps.ON_PAUSES))
+    monkeypatch.setattr(http_calls, "BUSY_PAUSES", (0,) * len(http_calls.BUSY_PAUSES))

@@ -6,9 +6,10 @@ from pathlib import Path
 from platform import freedesktop_os_release
 
 import pytest
+import trio
 
 from package.baremetal.power.machine import Control, Machine
-from provd.baremetal.power import programs
+from provd.baremetal.power import programs, steps
 from provd.domain.baremetal.power import HttpCalls, PowerAction, PowerFailed, PowerState, expand
 from provd.store.baremetal import power
 from provd.store.database import now
@@ -179,6 +180,49 @@ async def test_a_plug_with_digest_authentication(control):
         plug.algorithm = "SHA-512-256"
         with pytest.raises(PowerFailed, match="unsupported kind of Digest"):
             await control(plug.settings).state()
+
+
+async def test_a_reset_and_its_confirmation_each_draw_one_nonce_and_send_no_password(control):
+    with Shelly() as plug:
+        await control(plug.settings).act(PowerAction.RESET)
+        assert plug.orders == ["power 0", "power 1"]
+        assert plug.logins == ["none", "Digest", "Digest", "Digest", "none", "Digest"]
+
+
+@pytest.mark.parametrize("busy", [["on=false"], ["on=true"], ["on=true"] * 9, ["id=0", "on=true"]])
+async def test_a_reset_switches_a_busy_plug_on_again(control, busy):
+    with Shelly() as plug:
+        plug.busy = list(busy)
+        await control(plug.settings).act(PowerAction.RESET)
+        assert (plug.busy, plug.orders) == ([], ["power 0", "power 1"])
+
+
+async def test_a_reset_that_cannot_switch_on_says_what_to_do(control):
+    with Shelly() as plug:
+        plug.busy = ["on=true"] * 100
+        with pytest.raises(PowerFailed, match=r"429.*may have left the machine off: switch it on"):
+            await control(plug.settings).act(PowerAction.RESET)
+        plug.busy.clear()
+        await control(plug.settings).act(PowerAction.ON)
+        assert plug.on
+
+
+async def test_a_cancelled_reset_switches_the_plug_on_again(control, monkeypatch):
+    async def cancel(*_):
+        scope.cancel()
+        await trio.lowlevel.checkpoint()
+
+    monkeypatch.setattr(steps, "wait_for_state", cancel)
+    with Shelly() as plug:
+        with trio.CancelScope() as scope:
+            await control(plug.settings).act(PowerAction.RESET)
+        assert scope.cancelled_caught
+        assert plug.orders == ["power 0", "power 1"]
+
+
+async def test_a_program_that_never_stops_printing_is_ended(control):
+    with pytest.raises(PowerFailed, match="printed more than the limit of 1 MiB"):
+        await control({"driver": "command", "on": ["/usr/bin/yes"]}).act(PowerAction.ON)
 
 
 async def test_an_unknown_state_does_not_confirm_off(control):
