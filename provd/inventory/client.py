@@ -24,6 +24,7 @@ from provd.system.http.http_client import (
     describe_failure,
     open_client,
 )
+from provd.system.http.reply_limit import ReplyTooLarge
 
 RETRIED = frozenset({408, 429})
 """Client errors that a retry can solve (RFC 9110 §15.5.9, RFC 6585 §4)."""
@@ -68,6 +69,13 @@ class InventoryClient:
         except InvalidURL as exc:
             raise RegistrationFailed(
                 f"the inventory URL {self.base_url} is not valid: {exc}", permanent=True
+            ) from exc
+        except ReplyTooLarge as exc:
+            raise RegistrationFailed(
+                f"provd cannot use the inventory at {self.base_url}: {exc}. Check the URL, "
+                "and let a search return only what matches",
+                permanent=True,
+                may_have_acted=True,
             ) from exc
         except HTTPError as exc:
             # The library quotes invalid HTTP responses, which can contain the request.

@@ -96,6 +96,9 @@ UNWANTED = (
 )
 LARGE_FIRMWARE = ("netronome/", "liquidio/")
 """Firmware that is left out: tens of megabytes for rare NICs."""
+MOST_FIRMWARE = 400 << 20
+"""The bytes of all files in the directories of the drivers' vendors, which are in memory together."""
+
 KERNEL_VERSION_AT = 0x20E
 """The offset of its version in a kernel, minus 0x200 (Linux x86 boot protocol)."""
 KERNEL_HEADER = 0x10300
@@ -173,8 +176,13 @@ def read_firmware(
     files = package_files(
         file, package, lambda path: path in paths or posixpath.dirname(path) in vendors, check
     )
+    by_path = {}
+    size = 0
     try:
-        by_path = {blob.path: blob for blob in files}
+        for blob in files:
+            by_path[blob.path] = blob
+            if (size := size + len(blob.content)) > MOST_FIRMWARE:
+                raise BadImage(f"that of its NICs has more than the limit of {MOST_FIRMWARE >> 20} MiB")
     except BadImage as exc:
         log.warning("the live system gets no firmware: %s", exc)
         return

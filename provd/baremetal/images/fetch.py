@@ -10,7 +10,7 @@ import json
 import logging
 import re
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager, suppress
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from hashlib import sha256
 from pathlib import Path
 from typing import TypeVar
@@ -35,6 +35,7 @@ from provd.system.http.http_client import (
     describe_failure,
     open_client,
 )
+from provd.system.http.reply_limit import UNLIMITED, until_ended
 
 log = logging.getLogger("provd.images")
 
@@ -93,7 +94,7 @@ async def request(client: AsyncClient, url: str, start: int = 0) -> AsyncIterato
     Follows redirects, but not from HTTPS to HTTP. Raises `DownloadFailed` for a bad redirect.
     """
     headers = {"Accept-Encoding": "identity"} | ({"Range": f"bytes={start}-"} if start else {})
-    wanted = client.build_request("GET", url, headers=headers)
+    wanted = client.build_request("GET", url, headers=headers, extensions=UNLIMITED)
     for _ in range(MOST_REDIRECTS + 1):
         try:
             response = await client.send(wanted, stream=True)
@@ -112,17 +113,9 @@ async def request(client: AsyncClient, url: str, start: int = 0) -> AsyncIterato
     raise DownloadFailed(f"{redacted_url(url)} redirects more than {MOST_REDIRECTS} times")
 
 
-@asynccontextmanager
-async def body_of(response: Response) -> AsyncIterator[AsyncIterator[bytes]]:
+def body_of(response: Response) -> AbstractAsyncContextManager[AsyncIterator[bytes]]:
     """Yield an iterator over the raw pieces of the response body. The caller may stop before the end."""
-    pieces = response.aiter_raw()
-    try:
-        yield pieces
-    finally:
-        # `aclose` would not end httpx's inner generators. A cancellation passes through all of them.
-        with trio.move_on_after(0, shield=True), suppress(HTTPError):
-            async for _ in pieces:
-                pass
+    return until_ended(response.aiter_raw())
 
 
 class Fetcher:

@@ -17,8 +17,8 @@ from provd.domain.provisioning.products import UNSUPPORTED, Product, installer_r
 from provd.system.http.http_client import HTTPError, describe_failure, open_client
 
 PROXMOX = "https://enterprise.proxmox.com/iso"
-"""The default mirror, which needs no subscription. download.proxmox.com has the same files, but no valid
-certificate.
+"""The default mirror, which needs no subscription. download.proxmox.com has the same files, but not each of
+its servers has a certificate for that name.
 """
 
 PRODUCTS = {

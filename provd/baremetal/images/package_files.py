@@ -10,7 +10,7 @@ from typing import Any, BinaryIO
 from attrs import frozen
 
 from provd.baremetal.images.iso9660 import IsoEntry
-from provd.baremetal.images.signed_loaders import find_data_archive
+from provd.baremetal.images.signed_loaders import find_data_archive, read_member
 from provd.domain.errors import BadImage
 
 
@@ -37,8 +37,7 @@ def package_files(
                 check()
                 path = member.name.removeprefix("./").removeprefix("usr/")
                 if (member.isfile() or member.issym()) and is_wanted(path):
-                    content = files.extractfile(member) if member.isfile() else None
-                    yield PackageFile(path, content.read() if content else b"", member.linkname)
+                    yield PackageFile(path, read_member(files, member), member.linkname)
     except (tarfile.TarError, LZMAError, EOFError, zlib.error) as exc:
         raise BadImage(f"{package.name} on the ISO is damaged, or has an unknown format: {exc}") from exc
 

@@ -14,6 +14,7 @@ from typing import BinaryIO
 from provd.baremetal.images.iso9660 import IsoVolume
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.errors import BadImage
+from provd.domain.text.untrusted_json import one_line
 
 PACKAGES = "/proxmox/packages"
 SOURCES: Mapping[str, tuple[str, str]] = {
@@ -23,6 +24,8 @@ SOURCES: Mapping[str, tuple[str, str]] = {
 """The package that has each file, and its path there."""
 
 LARGEST_PACKAGE = 16 << 20
+LARGEST_MEMBER = 100 << 20
+"""Of one unpacked file. The largest driver, amdgpu, has less than half."""
 AR_MEMBER_HEADER = 60
 """The size of a member's header in an `ar` archive: the name in 16 bytes, the size in 10 bytes at 48
 (deb(5)).
@@ -47,8 +50,18 @@ def read_package(package: bytes, path: str) -> bytes:
     """
     start, end = find_data_archive(BytesIO(package), 0, len(package))
     with tarfile.open(fileobj=BytesIO(package[start:end])) as files:
-        file = files.extractfile(path)
-        return file.read() if file is not None else b""
+        return read_member(files, files.getmember(path))
+
+
+def read_member(files: tarfile.TarFile, member: tarfile.TarInfo) -> bytes:
+    """Return the content of a file in a package. Raises `BadImage` above `LARGEST_MEMBER`."""
+    if member.size > LARGEST_MEMBER:
+        raise BadImage(
+            f"{one_line(member.name)} in a package of the ISO is too large: {member.size >> 20} MiB, "
+            f"the limit is {LARGEST_MEMBER >> 20} MiB"
+        )
+    file = files.extractfile(member) if member.isfile() else None
+    return file.read() if file is not None else b""
 
 
 def find_data_archive(file: BinaryIO, start: int, size: int) -> tuple[int, int]:

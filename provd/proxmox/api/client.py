@@ -35,6 +35,7 @@ from provd.system.http.http_client import (
     find_mismatch,
     open_client,
 )
+from provd.system.http.reply_limit import ReplyTooLarge
 
 HA_STATUS = "/cluster/ha/status/current"
 
@@ -359,6 +360,8 @@ class ApiClient:
         url = f"https://{self.name}/api2/json{path}"
         try:
             return await self.client.request(method, url, data=form, headers=self.headers)
+        except ReplyTooLarge as exc:
+            raise ClusterFailed(f"provd cannot use {self.name}{path}: {exc}") from exc
         except (HTTPError, InvalidURL) as exc:
             if mismatch := find_mismatch(exc):
                 raise CertificateChanged(self.name, mismatch.expected, mismatch.actual) from exc

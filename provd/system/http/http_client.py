@@ -2,6 +2,7 @@
 
 Clients ignore proxies and passwords from the environment and do not follow redirects. A self-signed
 certificate is verified by its SHA-256 fingerprint during the TLS handshake, before any data is sent.
+Each reply has the limit of `reply_limit.py`.
 """
 
 import hashlib
@@ -36,6 +37,7 @@ from httpx import (
 )
 
 from provd.system.http.http_connections import Connections
+from provd.system.http.reply_limit import LimitedTransport
 
 __all__ = [
     "DROPPED",
@@ -100,8 +102,14 @@ def open_client(*, fingerprint: str | None = None, legacy_tls: bool = False) -> 
     `legacy_tls` is for the firmware of power devices. Intel AMT lacks secure renegotiation (RFC 5746), and
     its older versions have only RSA key exchange, which most builds of Python leave out.
     """
-    transport = OPEN_TRANSPORT.get()(fingerprint, legacy_tls)
-    return AsyncClient(transport=transport, timeout=TIMEOUT, follow_redirects=False, trust_env=False)
+    transport = LimitedTransport(OPEN_TRANSPORT.get()(fingerprint, legacy_tls))
+    return AsyncClient(
+        transport=transport,
+        headers={"Accept-Encoding": "gzip"},
+        timeout=TIMEOUT,
+        follow_redirects=False,
+        trust_env=False,
+    )
 
 
 def open_transport(fingerprint: str | None, legacy_tls: bool) -> AsyncBaseTransport:

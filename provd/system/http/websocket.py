@@ -11,6 +11,7 @@ from wsproto.connection import Connection, ConnectionType
 from wsproto.events import BytesMessage, CloseConnection, Ping, TextMessage
 
 from provd.system.http.http_client import AsyncClient, HTTPError
+from provd.system.http.reply_limit import LARGEST_REPLY, ReplyTooLarge
 
 LARGEST_READ = 64 * 1024
 
@@ -19,6 +20,7 @@ LARGEST_READ = 64 * 1024
 class WebSocket:
     _stream: httpcore.AsyncNetworkStream
     _protocol: Connection = field(factory=lambda: Connection(ConnectionType.CLIENT))
+    _received: int = 0
 
     async def send(self, data: bytes) -> None:
         """Send the data as one binary message. Raises `HTTPError`."""
@@ -27,7 +29,7 @@ class WebSocket:
     async def receive(self) -> bytes:
         """Wait for the next data from the server, and answer pings meanwhile.
 
-        Raises `HTTPError` if the connection is lost, and also if the server closes it.
+        Raises `HTTPError` if the connection is lost, if the server closes it, and past `LARGEST_REPLY`.
         """
         while True:
             for event in self._protocol.events():
@@ -44,6 +46,9 @@ class WebSocket:
                 data = await self._stream.read(LARGEST_READ)
             except (httpcore.NetworkError, httpcore.TimeoutException) as exc:
                 raise HTTPError(f"the WebSocket was lost: {exc}") from exc
+            self._received += len(data)
+            if self._received > LARGEST_REPLY:
+                raise ReplyTooLarge
             self._protocol.receive_data(data or None)
 
     async def _write(self, data: bytes) -> None:

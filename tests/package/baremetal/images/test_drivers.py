@@ -2,6 +2,7 @@
 
 import gzip
 import io
+import tracemalloc
 from pathlib import Path
 
 import pytest
@@ -11,7 +12,7 @@ from package.baremetal.images.loader_packages import package, package_of
 from provd.baremetal.images.drivers import DRIVERS, find_drivers, write_drivers
 from provd.baremetal.images.files import ImageFiles
 from provd.baremetal.images.iso9660 import IsoVolume
-from provd.baremetal.images.signed_loaders import PACKAGES
+from provd.baremetal.images.signed_loaders import LARGEST_MEMBER, PACKAGES
 from provd.domain.errors import BadImage
 
 VERSION = "7.0.2-6-pve"
@@ -56,6 +57,17 @@ def test_needs_the_package_of_the_same_kernel(tmp_path: Path) -> None:
     sound = iso_with(tmp_path / "sound", package(CARD.replace("drivers/net/ethernet", "sound"), b"a module"))
     assert drivers_in(other) is None
     assert drivers_in(sound) is None
+
+
+def test_a_driver_above_the_limit_is_not_unpacked(tmp_path):
+    iso = iso_with(tmp_path / "iso", package(CARD, bytes(LARGEST_MEMBER + 1), "gz"))
+    tracemalloc.start()
+    try:
+        with pytest.raises(BadImage, match=r"e1000e.ko .* too large: 100 MiB, the limit is 100 MiB"):
+            drivers_in(iso)
+        assert tracemalloc.get_traced_memory()[1] < LARGEST_MEMBER / 4
+    finally:
+        tracemalloc.stop()
 
 
 def test_a_damaged_package(tmp_path: Path) -> None:

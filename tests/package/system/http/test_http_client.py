@@ -5,8 +5,7 @@ import gc
 import hashlib
 import socket
 import ssl
-from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager
+from collections.abc import Awaitable, Callable
 from functools import partial
 from pathlib import Path
 
@@ -20,6 +19,7 @@ from cryptography.x509.oid import NameOID
 from hypothesis import given
 from hypothesis import strategies as st
 
+from package.system.http.canned_server import serving
 from provd.system.http.certificate import own_certificate, server_context
 from provd.system.http.http_client import (
     CertificateMismatch,
@@ -73,36 +73,6 @@ def certificate(tmp_path_factory: pytest.TempPathFactory) -> Certificate:
         key.private_bytes(pem, serialization.PrivateFormat.PKCS8, no_password) + made.public_bytes(pem)
     )
     return Certificate(path, made.public_bytes(serialization.Encoding.DER))
-
-
-@frozen
-class Server:
-    port: int
-    received: bytearray
-    """Everything that was said to it, after TLS where there is TLS."""
-
-
-@asynccontextmanager
-async def serving(answer: bytes, context: ssl.SSLContext | None = None) -> AsyncIterator[Server]:
-    """A server that reads a request head, sends `answer`, and closes."""
-    received = bytearray()
-
-    async def serve(plain: trio.SocketStream) -> None:
-        stream: trio.abc.Stream = plain
-        if context is not None:
-            stream = trio.SSLStream(plain, context, server_side=True, https_compatible=True)
-        try:
-            while b"\r\n\r\n" not in received and (data := await stream.receive_some(4096)):
-                received.extend(data)
-            await stream.send_all(answer)
-            await stream.aclose()
-        except trio.BrokenResourceError:
-            await trio.aclose_forcefully(stream)
-
-    async with trio.open_nursery() as nursery:
-        [listener] = await nursery.start(partial(trio.serve_tcp, serve, 0, host="127.0.0.1"))
-        yield Server(listener.socket.getsockname()[1], received)
-        nursery.cancel_scope.cancel()
 
 
 async def failure(url: str, fingerprint: str | None = None) -> HTTPError:
