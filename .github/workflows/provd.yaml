@@ -89,12 +89,18 @@ jobs:
     steps:
       - run: apt-get update && apt-get install --yes git nodejs && git config --system safe.directory '*'
       - uses: actions/checkout@v6
-      - name: Check that the runner has KVM
+      - name: Check that the runner has KVM, memory and disk space
         run: |
-          test -c /dev/kvm && grep -qwE 'vmx|svm' /proc/cpuinfo && exit
-          echo "Use a runner with KVM and 16 GB of memory, or set the repository variable ISO_TESTS to false."
-          exit 1
-      - run: deploy/try --iso ${{ matrix.release }} --rebuild --once --evidence evidence
+          refuse() {
+            echo "The runner lacks $1. Use a larger one, or set the repository variable ISO_TESTS to false."
+            exit 1
+          }
+          { test -c /dev/kvm && grep -qwE 'vmx|svm' /proc/cpuinfo; } || refuse KVM
+          [ "$(awk '/^MemAvailable:/ { print $2 }' /proc/meminfo)" -ge $((12 << 20)) ] || refuse "12 GiB of free memory"
+          [ "$(df --output=avail -k /var/tmp | tail -n 1)" -ge $((15 << 20)) ] || refuse "15 GiB of free disk space"
+      - run: deploy/try --iso ${{ matrix.release }} ${MIRROR:+--mirror "$MIRROR"} --rebuild --once --evidence evidence
+        env:
+          MIRROR: ${{ vars.ISO_MIRROR }}
       # This action refuses to run on Gitea. There, the log above has the result and provd's report.
       - if: always() && github.server_url == 'https://github.com'
         uses: actions/upload-artifact@v4
