@@ -48,7 +48,9 @@ async def _log_once(parts: Parts, operation: Operation) -> None:
     if delay.diagnosis is None or delay.is_logged:
         return
     rows = parts.store.read(lambda db: activity.milestones(db, operation.id, [Event.BOOT_MISSING_HOP]))
-    if not any(row.message.startswith(delay.diagnosis.cause) for row in rows):
+    messages = [row.message for row in rows]
+    messages += [row.message for row, _ in parts.app_state.unwritten if row.operation_id == operation.id]
+    if not any(message.startswith(delay.diagnosis.cause) for message in messages):
         await parts.app_state.note(
             NewActivity(
                 event=Event.BOOT_MISSING_HOP,

@@ -5,6 +5,7 @@ import re
 import shlex
 from collections.abc import Callable
 from functools import partial
+from unittest.mock import AsyncMock
 
 import pytest
 import trio
@@ -19,8 +20,10 @@ from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.machine.reports import system_information
 from provd.domain.activity import Event
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
+from provd.domain.errors import StoreUnavailable
 from provd.domain.hosts import Mac
 from provd.domain.notifications import TOPICS
+from provd.status import late_boots
 from scenarios.rebuild.failed_boots import HOST, node_of
 from support.daemon.command import provd
 from support.daemon.world import World
@@ -258,6 +261,19 @@ async def test_the_failure_has_the_same_diagnosis_also_after_a_restart(world, mo
     cause, remedy = first.removesuffix(" Then reboot the machine by PXE.").split(". ", 1)
     assert over["cause"].startswith(cause) if CASES[name].is_known else over["cause"].endswith(f"{cause}.")
     assert over["advice"][0] == f"{remedy} Then start again."
+
+
+async def test_a_diagnosis_that_waits_for_a_full_disk_is_logged_once(world, monkeypatch):
+    lab, operation = await start(world, monkeypatch, CASES["switched off"])
+    await world.until({"id": 1}, "pxe_ready")
+    app_state = world.daemon.parts.app_state
+    with monkeypatch.context() as full:
+        full.setattr(app_state, "change", AsyncMock(side_effect=StoreUnavailable("the disk is full")))
+        while not any(row.event == Event.BOOT_MISSING_HOP for row, _ in app_state.unwritten):
+            await trio.sleep(late_boots.POLL_SECONDS)
+        await trio.sleep(3 * late_boots.POLL_SECONDS)
+    await first_advice(lab, operation)
+    assert (await world.events(operation)).count(Event.BOOT_MISSING_HOP) == 1
 
 
 async def test_a_refused_installer_waits_for_the_owner_and_the_next_plan_knows_why(world, monkeypatch):
