@@ -25,6 +25,7 @@ from provd.cli.errors import (
     Unreachable,
     WrongUse,
 )
+from provd.cli.slow_requests import shown_if_slow
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import capitalized
 from provd.system.http.local_socket import SERVICE, socket_path
@@ -209,7 +210,10 @@ class Client:
         """
         sent = None if body is None else json.dumps(body, ensure_ascii=False).encode()
         headers = {} if body is None else {"Content-Type": "application/json"}
-        with self._send(method, _target(path, query), body=sent, headers=headers) as response:
+        with (
+            shown_if_slow(path),
+            self._send(method, _target(path, query), body=sent, headers=headers) as response,
+        ):
             content = response.read()
         return json.loads(content) if content else None
 

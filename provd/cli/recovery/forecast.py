@@ -75,7 +75,7 @@ def check(
         found = look_over_ssh(destination, host, html, verbose=verbose)
         last_line = INSTALLING_ADDS
     else:
-        found = _ask_daemon(client, host, last=last, is_quiet=output == "json")
+        found = _ask_daemon(client, host, last=last)
         has_loss = any(gap["guests"] and gap["severity"] == "loss" for gap in found["gaps"])
         last_line = "To accept a loss: provd recovery expendable VMID [VOLUME]" if has_loss else ""
     if output == "json":
@@ -134,13 +134,9 @@ def expendable(client: Client, vmid: int | None, volume: str | None, undo: bool,
     print_table(("guest", "expendable", "marked by", "at"), rows, none="Nothing is marked as expendable")
 
 
-def _ask_daemon(
-    client: Client, host: str | None, *, last: bool, is_quiet: bool
-) -> views.RecoveryForecastView:
+def _ask_daemon(client: Client, host: str | None, *, last: bool) -> views.RecoveryForecastView:
     """Return the daemon's forecast for all nodes or for `host`: a new one, or the `last` one."""
     name = _node_name(client, host) if host else None
-    if not last and not is_quiet:
-        click.echo("Looking at the nodes, their guests and the backups...", err=True)
     return (
         client.get(f"{PATH}/forecast", host=name, returns=views.RecoveryForecastView)
         if last
