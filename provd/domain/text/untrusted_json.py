@@ -14,8 +14,8 @@ from provd.domain.errors import BadDocument
 
 MARKS = b'",[{'
 MAX_MARKS = 40_000
-"""Quotes, commas and opening brackets: parsing takes time for each. The largest valid document, the report of
-a machine with forty disks, has fewer than 25,000."""
+"""Quotes, commas and opening brackets: parsing takes time for each. The largest document of a machine, its
+report with forty disks, has fewer than 25,000."""
 
 MAX_DIGITS = 19
 """The digits of a signed 64-bit integer, the largest that the database can store."""
@@ -28,15 +28,15 @@ UNSEEN = frozenset({"Cc", "Cf", "Cs", "Zl", "Zp"})
 _STRING_OR_BRACKET = re.compile(r'"[^"\\]*(?:\\.[^"\\]*)*"?|[\[\]{}]', re.DOTALL)
 
 
-def parse_json(body: bytes, *, max_depth: int = 25) -> object:
+def parse_json(body: bytes, *, max_depth: int = 25, max_marks: int = MAX_MARKS) -> object:
     """The value of a JSON text (RFC 8259), stricter than the standard where parsers disagree.
 
     Raises `BadDocument`. Refused besides malformed text: a byte order mark, repeated names, NaN and
     infinities, integers of more than 19 digits, NUL and lone surrogates inside strings, more than
-    `MAX_MARKS` quotes, commas and brackets, and nesting beyond `max_depth`.
+    `max_marks` quotes, commas and brackets, and nesting beyond `max_depth`.
     """
-    if len(body) - len(body.translate(None, MARKS)) > MAX_MARKS:
-        raise BadDocument(f"the body has too many values: more than {MAX_MARKS} quotes, commas and brackets")
+    if len(body) - len(body.translate(None, MARKS)) > max_marks:
+        raise BadDocument(f"the body has too many values: more than {max_marks} quotes, commas and brackets")
     try:
         text = body.decode()
     except UnicodeDecodeError as exc:

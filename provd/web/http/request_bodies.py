@@ -79,7 +79,9 @@ async def request_body() -> bytes:
 def parse_body(kind: type[T], body: bytes) -> T:
     """Parse a JSON body into `kind`. Raises `BadDocument` for bad JSON, and `Invalid` for bad fields."""
     try:
-        return input_parser.parse(kind, nested(parse_json(body.removeprefix(BOM_UTF8)), kind), PARSER)
+        # Only a route for those who have signed in takes a body that could exceed the usual limit.
+        document = parse_json(body.removeprefix(BOM_UTF8), max_marks=len(body))
+        return input_parser.parse(kind, nested(document, kind), PARSER)
     except InputErrors as exc:
         path, _ = exc.found[0]
         names = tuple(part for part in path if isinstance(part, str))

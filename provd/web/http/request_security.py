@@ -163,7 +163,13 @@ ROUTES = (
     RouteClass(r"/api/hosts/{}/files(/.+)?", Plane.OPERATOR, 0, read=Role.ADMIN, secrets=True),
     RouteClass(r"/api/saved-files(/{})?", Plane.OPERATOR, 0, read=Role.ADMIN, write=Role.ADMIN),
     RouteClass(r"/hosts/{}/files", Plane.OPERATOR, 0, read=Role.ADMIN, page=True, secrets=True),
-    RouteClass(r"/api/hosts/apply", Plane.OPERATOR, 1024 * KIB, Body.JSON),
+    # These name each host or guest.
+    RouteClass(
+        r"/api/hosts/(apply|{}/(guests(/check)?|rebuild|recovery/check|rehearse|replace|rescue|return))",
+        Plane.OPERATOR,
+        1024 * KIB,
+        Body.JSON,
+    ),
     RouteClass(r"/api/.+", Plane.OPERATOR, 64 * KIB, Body.JSON),
     RouteClass(r"/extension/.+", Plane.OPERATOR, 0),
     RouteClass(r"/events|/metrics", Plane.OPERATOR, 0),

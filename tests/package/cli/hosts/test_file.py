@@ -163,3 +163,13 @@ def test_password_files(encoding):
     assert read_password(BytesIO("pass wörd \r\ny\n".encode(encoding))) == "pass wörd "
     with pytest.raises(click.BadParameter, match="larger than 4096 bytes"):
         read_password(BytesIO(("x" * 5000).encode(encoding)))
+
+
+async def test_the_most_hosts_can_each_have_a_mirror_and_an_address(apply):
+    hosts = "".join(
+        f"- mac: '52:54:00:00:{n >> 8:02x}:{n & 255:02x}'\n  server_type: nuc\n  hostname: n{n}\n  options:\n"
+        f"    filesystem: zfs\n    raid: raid1\n    disks: [/dev/sda, /dev/sdb]\n"
+        f"    address: {{cidr: 10.0.{1 + n // 250}.{1 + n % 250}/16, gateway: 10.0.0.1, dns: 10.0.0.1}}\n"
+        for n in range(1000)
+    )
+    assert len(await apply(f"hosts:\n{hosts}")) == 1000
