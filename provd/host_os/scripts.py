@@ -20,8 +20,8 @@ class Run(Protocol):
     def __call__(self, command: str, stdin: bytes = b"", /) -> Awaitable[Completed]: ...
 
 
-# `put FILE` uses FILE.provd-new if it differs. `restart_wanted`: provd reboots a host before it joins. After
-# `until_done NAME`, a change counts as new until the script has succeeded once.
+# `put FILE` uses FILE.provd-new if it differs. `restart_wanted CAUSE`: provd reboots a host before it joins.
+# After `until_done NAME`, a change counts as new until the script has succeeded once.
 HELPERS = """\
 r="${PROVD_ROOT:-}"
 umask 022
@@ -44,7 +44,7 @@ apt() {
     DEBIAN_FRONTEND=noninteractive apt-get -q -y -o APT::Update::Error-Mode=any -o DPkg::Lock::Timeout=600 \\
         -o Dpkg::Options::=--force-confold "$@" >&2
 }
-restart_wanted() { : >"$r/run/provd-restart-wanted"; }
+restart_wanted() { printf '%s\\n' "$@" >>"$r/run/provd-restart-wanted"; }
 """
 
 SOURCES = files(__package__).joinpath("sources.sh").read_text()
@@ -80,7 +80,7 @@ done
 INSTALL_MISSING = """\
 [ -n "$missing" ] || exit 0
 apt update && apt install $missing || exit
-case "$missing" in *-microcode*) restart_wanted ;; esac
+case "$missing" in *-microcode*) restart_wanted 'the microcode' ;; esac
 echo "installed$missing"
 """
 
@@ -109,7 +109,7 @@ if [ -f "$cmdline" ] && ! is_current "$@"; then
     put "$cmdline"
 fi
 for word; do
-    grep -qwF -- "$word" "$r/proc/cmdline" || restart_wanted
+    grep -qwF -- "$word" "$r/proc/cmdline" || restart_wanted "the kernel argument $word"
 done
 [ -n "$changed" ] || exit 0
 update-grub >&2 || exit
@@ -146,7 +146,7 @@ file="$r/etc/modprobe.d/provd-passthrough.conf"
 put "$file"
 printf 'vfio\\nvfio_iommu_type1\\nvfio_pci\\n' >"$r/etc/modules-load.d/provd-vfio.conf"
 [ -n "$changed" ] || exit 0
-update-initramfs -u -k all >&2 && restart_wanted && echo "$1"
+update-initramfs -u -k all >&2 && restart_wanted 'GPU passthrough' && echo "$1"
 """
 
 # pvenode ends with 0 even if there is no certificate.

@@ -16,6 +16,8 @@ from provd.domain.hosts import parse_hostname
 from provd.domain.provisioning.first_network import FirstNetwork
 from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
 from provd.domain.text.secrets import Secret
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
 from provd.proxmox.context import OperationContext
 from provd.proxmox.read.node.machine import DESCRIBE_GPUS
 from provd.proxmox.ssh.host import HostSsh
@@ -24,7 +26,7 @@ from provd.proxmox.ssh.temporary_key import KEY_LIVES
 from provd.system.polling import Pauses
 from provd.system.ssh.ssh_client import AuthRefused
 
-RESTART_SECONDS = 2.0
+RESTART_SECONDS = 5.0
 """Seconds until the host is checked again after the reboot command, because it still answers for a moment."""
 
 TEMPLATE = (
@@ -105,6 +107,7 @@ def fill(template: str, values: Mapping[str, str]) -> str:
 _RESTART = """\
 if [ -e "${PROVD_ROOT:-}/run/provd-restart-wanted" ]; then
     echo restarting
+    cat "${PROVD_ROOT:-}/run/provd-restart-wanted"
     systemctl reboot
 elif ! jobs="$(systemctl list-jobs --no-legend pve-guests.service)" || echo "$jobs" | grep -q pve-guests; then
     echo booting
@@ -115,7 +118,7 @@ fi
 def restart_command() -> str:
     """Return the shell command that reboots the host if a package or setting has requested that.
 
-    It prints `restarting` or `booting`, and nothing once the host is up.
+    It prints `restarting` and a line for each cause, or `booting`, and nothing once the host is up.
     """
     return shell(_RESTART)
 
@@ -139,8 +142,9 @@ async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> bool:
         except SshFailed:
             pass  # the reboot ended the connection
         if not reported and state != "booting":
+            causes = dict.fromkeys(filter(None, map(one_line, state.splitlines()[1:])))
             await context.report(
-                Event.HOST_RESTARTED, "rebooting once, because a package or setting needs it"
+                Event.HOST_RESTARTED, f"rebooting once, for {listed(causes) or 'a package or setting'}"
             )
             reported = True
         await pauses.wait()

@@ -287,7 +287,10 @@ async def _prepare_restart(context: Context, failure: Reason | None = None) -> N
     if updates.next_kernel not in ("", updates.kernel) and not updates.kernel_pinned:
         await _keep_drivers(context, updates)
         await _avoid_failed_kernel(context, updates)
-    if updates.restart_due and (done := await _run(context, shell(HELPERS + "restart_wanted"))).exit_status:
+    if (
+        updates.restart_due
+        and (done := await _run(context, shell(HELPERS + "restart_wanted 'the updates'"))).exit_status
+    ):
         raise ClusterFailed(done.last_lines)
 
 

@@ -81,7 +81,7 @@ if [ -n "$changed" ]; then
     [ ! -s "$r/etc/kernel/proxmox-boot-uuids" ] || proxmox-boot-tool refresh >&2 || exit
     echo "$words, and the vfio modules"
 fi
-[ -z "$(missing "$(cat "$r/proc/cmdline")")" ] || restart_wanted
+[ -z "$(missing "$(cat "$r/proc/cmdline")")" ] || restart_wanted IOMMU
 """
 
 # Proxmox VE refuses a passthrough while /sys/class/iommu is empty. The firmware announces an IOMMU in the

@@ -150,6 +150,8 @@ echo "applied the networks of the cluster"
 """
 
 _ACCOUNTS = re.compile(r"etc/(passwd|group|g?shadow)")
+_MOST_CAUSES = 200
+"""The length of a command has a limit."""
 _NO_RESTART = (
     FileTopic.NAMES,
     FileTopic.SNIPPETS,
@@ -203,6 +205,8 @@ async def restore_files(run: Run, plan: RestorePlan) -> str:
     files = _missing(plan, new, lambda path, topic: topic not in others and not _is_late(plan, path))
     if marks := _marks(plan, files):
         await run_script(run, _MARK, *marks)
+    if causes := _restart_causes(plan, files):
+        await run_script(run, 'restart_wanted "$@"', *causes[:_MOST_CAUSES])
     # A blacklist waits for the driver that takes the place of the kernel's own.
     wanted = plan.kept_drivers(new.release)
     blacklists = {path: entry for path, entry in files.items() if plan.needs_driver(path, wanted)}
@@ -225,11 +229,20 @@ async def restore_files(run: Run, plan: RestorePlan) -> str:
 
 
 def _marks(plan: RestorePlan, files: Files) -> Sequence[str]:
-    """Return what must happen for these files to take effect, like `locales`, `initramfs` or `restart`."""
+    """Return what must happen for these files to take effect, like `locales` or `initramfs`."""
     topics = {_topic(plan, path) for path in files if path.startswith("etc/")}
     marks = [mark for mark, source in _BUILT_FROM.items() if any(map(source.fullmatch, files))]
-    marks += ["restart"] if topics.difference(_NO_RESTART) or "initramfs" in marks else []
     return marks + (["initramfs"] if topics & {FileTopic.KERNEL, FileTopic.STORAGE} else [])
+
+
+def _restart_causes(plan: RestorePlan, files: Files) -> list[str]:
+    """Return the files that may only take effect at a boot. Any program can have its settings in /etc."""
+    return [
+        f"/{path}"
+        for path in sorted(files)
+        if (path.startswith("etc/") and _topic(plan, path) not in _NO_RESTART)
+        or _BUILT_FROM["initramfs"].fullmatch(path)
+    ]
 
 
 def _units_to_disable(plan: RestorePlan, new: SystemFiles) -> Sequence[str]:

@@ -50,8 +50,12 @@ async def restore(run: Run, plan: RestorePlan, new: SystemFiles) -> Sequence[str
     for command, names in marks.items():
         if names:
             await run_script(run, 'apt-mark "$@" >&2', command, *names)
-    if any(word in package.name for package in done for word in _RESTART_FOR):
-        await run_script(run, "restart_wanted")
+    if causes := [
+        f"the package {package.name}"
+        for package in done
+        if any(word in package.name for word in _RESTART_FOR)
+    ]:
+        await run_script(run, 'restart_wanted "$@"', *causes)
     changes = [*(package.name for package in done), *(f"the hold of {name}" for name in marks["hold"])]
     missing = [package.name for package in promised if package.name in failed]
     kernel = plan.pinned_kernel(new.release)
@@ -59,7 +63,7 @@ async def restore(run: Run, plan: RestorePlan, new: SystemFiles) -> Sequence[str
     if kernel and not is_pinned and not any(kernel in name for name in missing):
         await drivers.pin(run, kernel)
         if new.lines("provd/kernel") != [kernel]:
-            await run_script(run, "restart_wanted")
+            await run_script(run, 'restart_wanted "$1"', f"the kernel {kernel}")
         changes.append(f"the pin of the kernel {kernel}")
     if missing:
         raise ProfileFailed(f"not installed: {shown(missing)}. {problem}")

@@ -53,7 +53,7 @@ build_drivers() {
         done
         if kernels_with "$name/*" | grep -qxF "$kernel"; then
             : >"$r/run/provd-initramfs-wanted"
-            restart_wanted
+            restart_wanted "the driver $name"
         else
             echo "$wanted"
         fi

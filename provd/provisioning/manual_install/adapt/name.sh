@@ -61,7 +61,7 @@ fi
 [ -n "$changed" ] || exit 0
 
 # The other services keep the former name until the restart that precedes the join.
-restart_wanted
+restart_wanted 'the new name'
 hostname "$name" && systemctl restart pve-cluster 9>&- || exit
 if own="$(cut -d ' ' -f 2 "$r/root/.ssh/id_rsa.pub" 2>/dev/null)"; then
     # shellcheck disable=SC2016

@@ -119,4 +119,4 @@ async def test_a_restart_that_a_package_requests_is_not_blamed_on_the_kernel(con
     await match_versions._prepare_restart(context)
     node.program("systemctl", 'rm -f "$PROVD_ROOT/run/provd-restart-wanted"\n')
     await set_up.first_boot.restart_if_needed(context, Mock(open=lambda: nullcontext(node)))
-    assert context.log().splitlines()[0] == "rebooting once, because a package or setting needs it"
+    assert context.log().splitlines()[0] == "rebooting once, for the updates"
