@@ -38,7 +38,7 @@ from deploy.lab.operator import Operator
 CLUSTER_IP = "127.77.0.1"
 CLUSTER_PASSWORD = "lab-cluster-password"
 TOKEN_NAME = "provd@pve!lab"
-AUDITOR = ("Datastore.Audit", "Sys.Audit", "VM.Audit")
+AUDITOR = ("Datastore.Audit", "Mapping.Audit", "Pool.Audit", "Sys.Audit", "VM.Audit")
 """The privileges of the role PVEAuditor that the simulated cluster supports."""
 # crypt(3), SHA-512, of "lab-root-password"
 ROOT_PASSWORD_HASH = (

@@ -17,7 +17,7 @@ from provd.first_look.login import AgentSession
 from provd.proxmox.api.client import ClusterStatus, parse_status
 from provd.proxmox.api.responses import parse_rows, unexpected
 from provd.proxmox.read.cache import SharedAnswers
-from provd.proxmox.read.placement.migrations import NO_SUCH_PATH
+from provd.proxmox.read.paths import NO_SUCH_PATH
 from provd.system import clock
 from provd.system.http import http_client
 from provd.system.http.http_client import AsyncBaseTransport, Request, Response

@@ -53,8 +53,10 @@ from provd.proxmox.read.cluster.survey import (
 )
 from provd.proxmox.read.node.machine import Machine, describe_command, parse_machine
 from provd.proxmox.read.node.versions import read_versions
+from provd.proxmox.read.paths import API_SECONDS, ApiReader
 from provd.proxmox.read.placement.affinity import read_affinities, read_guests_to_move_back
 from provd.proxmox.read.placement.migrations import read_migrations
+from provd.proxmox.read.placement.preconditions import is_reusing_preconditions
 from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.proxmox.ssh.shell import shell
 from provd.store.cluster.nodes import KnownNode
@@ -338,7 +340,23 @@ class ClusterAdmin:
 
     async def migrations(self, node: str, guests: Sequence[Guest]) -> Migrations:
         """Read how these guests of one node can migrate. Raises `ClusterFailed` and `SshFailed`."""
-        return await read_migrations(self.open_node, node, guests)
+        api = await self.api_reader() if is_reusing_preconditions() else None
+        return await read_migrations(self.open_node, node, guests, api)
+
+    async def api_reader(self, password: Secret | None = None) -> ApiReader | None:
+        """Return a reader for one observation through a node with quorum, or None if none answers."""
+        with trio.move_on_after(API_SECONDS), suppress(ClusterFailed):
+            api, ha_reply = await self._connection.reader(password)
+            return ApiReader(api) if ha_reply is not None else None
+        return None
+
+    def api_reader_among(self, nodes: Collection[str]) -> ApiReader | None:
+        """Return a reader for one observation, if provd is logged in to one of these nodes.
+
+        It searches for none, because without quorum a search also waits for the dead nodes.
+        """
+        api = self._connection.open_login(nodes)
+        return ApiReader(api) if api is not None else None
 
     async def machine_of(self, name: str, seconds: float = DESCRIBE_SECONDS) -> Machine | None:
         """Read a running node's hardware and disk contents over SSH, within `seconds` after the login.

@@ -180,6 +180,17 @@ class ClusterConnection:
         found = await self._find(self._logins_for(password), avoid)
         return found.api, found.status.ha_reply if _is_in_quorate_cluster(found.status) else None
 
+    def open_login(self, nodes: Collection[str]) -> ApiClient | None:
+        """Return a client that has recently logged in to one of these nodes, or None. It sends nothing."""
+        with suppress(ClusterFailed):
+            for login, candidate in self._attempts(self._logins_for(None), ()):
+                api = self._logins.last(
+                    candidate.address, self.section.api_port, candidate.fingerprint, login
+                )
+                if api is not None and api.node_name in nodes:
+                    return api
+        return None
+
     def _recent(self, password: Secret | None, avoid: Collection[str]) -> Reached | None:
         """Return the result of a recent search, if a new one would begin with the same node and login."""
         avoid = {name.lower() for name in avoid if name}

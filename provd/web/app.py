@@ -54,7 +54,7 @@ from provd.web.provisioning import (
     system_disks,
     wipe,
 )
-from provd.web.recovery import forecast, move, replace
+from provd.web.recovery import forecast, move, next_step, replace
 from provd.web.recovery import forecast_page as recovery_page
 from provd.web.recovery import runbook as recovery_sheet
 from provd.web.rendering import Pages
@@ -167,7 +167,7 @@ def create_app(parts: Parts) -> QuartTrio:
         app.register_blueprint(page.blueprint(parts, pages))
     app.register_blueprint(settings_api.blueprint(parts))
     app.register_blueprint(settings_page.blueprint(parts, pages))
-    for page in (rehearsal, replace, selftest, config_backup):
+    for page in (rehearsal, replace, next_step, selftest, config_backup):
         app.register_blueprint(page.blueprint(parts))
     app.register_blueprint(assets.blueprint())
     app.register_blueprint(manual.blueprint(pages))

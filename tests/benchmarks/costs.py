@@ -1,4 +1,4 @@
-"""Counts SSH logins, API requests and programs on the nodes: `python tests/benchmarks/costs.py [WORK ...]`.
+"""Counts logins, requests, programs and starts of Perl: `python tests/benchmarks/costs.py [WORK ...]`.
 
 The works are update, rebuild, rescue and forecast, in a simulated cluster of three. The counts depend on
 `PROVD_SEED`, but not on the speed of the machine.
@@ -22,7 +22,9 @@ def main():
         with TemporaryDirectory() as directory, open(os.devnull, "w") as quiet, redirect_stdout(quiet):
             costs = Simulation(SEED).run(partial(measure, work, Path(directory)))
         print(
-            f"{work}: {costs.logins} logins, {costs.requests} requests, {costs.programs} programs", flush=True
+            f"{work}: {costs.logins} logins, {costs.requests} requests, {costs.programs} programs, "
+            f"{costs.in_series} starts of Perl in series",
+            flush=True,
         )
 
 

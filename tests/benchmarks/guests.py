@@ -11,7 +11,9 @@ import sys
 import time
 
 from provd.domain.cluster.cluster import Guest
-from provd.proxmox.read.placement.migrations import Answers, migrations_command, parse_migrations
+from provd.proxmox.read.paths import Answers, paths_command
+from provd.proxmox.read.placement.migrations import CLUSTER_PATHS
+from provd.proxmox.read.placement.preconditions import preconditions_path
 
 
 def run(script):
@@ -28,15 +30,12 @@ def main():
     guests = [Guest(vmid=int(vmid), kind="qemu", node=node, name="", status="stopped") for vmid in vmids]
     for some in (guests[:5], guests[:50]):
         began = time.monotonic()
-        output = run(f"{migrations_command(node, some)}\ntimes")
-        movable = sum(
-            not migration.obstacle for migration in parse_migrations(Answers(output, node), some).each
-        )
+        output = run(f"{paths_command([*CLUSTER_PATHS, *map(preconditions_path, some)])}\ntimes")
+        answers = Answers.parse(output, node)
+        answered = sum(answers.text(preconditions_path(guest)).startswith("{") for guest in some)
         took = time.monotonic() - began
         used = sum(60 * int(m) + float(s) for m, s in re.findall(r"(\d+)m([\d.]+)s", output.splitlines()[-1]))
-        print(
-            f"{len(some)} guests, {movable} can migrate: {took:.1f} s, {used:.2f} s of the node's processor"
-        )
+        print(f"{len(some)} guests, {answered} answered: {took:.1f} s, {used:.2f} s of the node's processor")
 
 
 if __name__ == "__main__":

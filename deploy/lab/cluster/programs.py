@@ -86,7 +86,7 @@ def perl(machine: Machine, words: list[str]) -> int:
         return pvecm.change_votes_script(machine, words)
     if "-MPVE::Storage" in words:
         return volumes.rename_script(machine, words)
-    return (ticket_script if "-MPVE::AccessControl" in words else guests.perl)(machine, words)
+    return (ticket_script if "-MPVE::AccessControl" in words else pvesh_api.get_all)(machine, words)
 
 
 def pvesh(machine: Machine, words: list[str]) -> int:

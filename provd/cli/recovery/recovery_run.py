@@ -84,6 +84,11 @@ class Recovery:
         """Whether a plan may include losses: the owner has allowed that, or confirms the plan."""
         return self.accept_missing or not self.yes
 
+    @property
+    def _rescue_request(self) -> Json:
+        given = {key: key in self.consents for key in ("old_system_is_off", "lower_expected_votes")}
+        return chosen_fields(given | {"discard_old_data": self.discards_old_data})
+
     def run(self) -> None:
         """Take the steps that the daemon names, until none is left."""
         take = {
@@ -124,10 +129,13 @@ class Recovery:
         return answer
 
     def _next_step(self) -> views.NextStepView:
-        body = {
+        body: Json = {
             "skip": sorted(self._taken),
             "skip_guests": sorted(self._offered),
             "accept_missing": self._accepts_missing,
+            "rescue": self._rescue_request,
+            "assume_confirmed": self.asks or self.dry_run,
+            "replace": None if self.asks else self.consents,
         }
         answer = self.client.post(f"{self.path}/recovery/check", body, returns=views.NextStepView)
         if answer["presence"] == "online" and answer["step"] not in ("wait", "rejoin"):
@@ -189,7 +197,7 @@ class Recovery:
         """In a script, raise one `Blocked` that names the confirmations of all steps that are missing."""
         if self.asks or self.dry_run:
             return
-        report = self._preview_replacement()
+        report = self._preview_replacement(answer)
         if open_consents(report, self.consents) or not self.yes:
             options = missing_options(report, self.consents) + ([] if self.yes else ["--yes"])
             checks = {consent.check for consent in open_consents(report, self.consents)}
@@ -201,8 +209,10 @@ class Recovery:
                 [check for check in report["checks"] if check["name"] in checks],
             )
 
-    def _preview_replacement(self) -> views.ReplacementView:
-        return replace.check_replacement(self.client, f"{self.path}/replace", self.consents)
+    def _preview_replacement(self, answer: views.NextStepView) -> views.ReplacementView:
+        return answer["replacement"] or replace.check_replacement(
+            self.client, f"{self.path}/replace", self.consents
+        )
 
     def _unsaved(self, report: views.ReplacementView) -> list[views.GuestFateView]:
         """Return the guests whose data the replacement would leave in the old system, without consent."""
@@ -249,16 +259,14 @@ class Recovery:
             clock.sleep(POLL_SECONDS)
         raise Failed("No node answers. Start one, and run this command again")
 
-    def _rescue(self, _answer: views.NextStepView) -> None:
+    def _rescue(self, answer: views.NextStepView) -> None:
         """Run the guests on the other nodes, as far as possible."""
         path = f"{self.path}/rescue"
         accepts = self._accepts_missing
-        body: Json = {
-            key: True for key in ("old_system_is_off", "lower_expected_votes") if key in self.consents
-        }
-        if self.discards_old_data:
-            body["discard_old_data"] = True
-        plan, asked = rescue.plan_rescue(self.client, path, body, asks=self.asks or self.dry_run)
+        body = self._rescue_request
+        plan = answer["rescue"]
+        assert plan is not None, "it was asked for"
+        asked = rescue.assumed_in(plan, body)
         has_work = bool(rescue.with_verdict(plan, "comes", "needs_consent") or plan["needs_lower_votes"])
         if plan["verdict"] == "blocked" and (self.asks or self.onto or not has_work):
             # What answers may be the new system from a USB stick. The replacement has its own checks.
@@ -286,7 +294,7 @@ class Recovery:
         if self.dry_run:
             if plan["confirmation"]["guests"] or plan["needs_lower_votes"]:
                 click.echo(f"\nAfterwards, provd replaces {self.name} and returns its guests.")
-                click.echo(self._replacement_warning(self._preview_replacement()))
+                click.echo(self._replacement_warning(self._preview_replacement(answer)))
                 raise click.exceptions.Exit
             return
         try:

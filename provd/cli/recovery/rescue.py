@@ -9,7 +9,13 @@ import click
 from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.confirmation import print_findings, verbose_option
-from provd.cli.consents import lower_votes_option, missing_options, old_system_option, open_consents, to_go_on
+from provd.cli.consents import (
+    CONSENTS,
+    lower_votes_option,
+    missing_options,
+    old_system_option,
+    to_go_on,
+)
 from provd.cli.errors import Blocked, Failed, Unfinished, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
@@ -172,9 +178,15 @@ def plan_rescue(client: Client, path: str, body: Json, *, asks: bool) -> tuple[v
 
     With `asks`, it assumes those that are missing, because the question of `start_rescue` asks for them.
     """
-    plan = client.post(path, body, dry_run="true", returns=views.RescueView)
-    asked = {consent.field: True for consent in open_consents(plan, body) if asks}
-    return client.post(path, body | asked, dry_run="true", returns=views.RescueView) if asked else plan, asked
+    assumes = "true" if asks else None
+    plan = client.post(path, body, dry_run="true", assume_confirmed=assumes, returns=views.RescueView)
+    return plan, assumed_in(plan, body)
+
+
+def assumed_in(plan: views.RescueView, body: Json) -> Json:
+    """Return the request fields of the confirmations that a plan has, although `body` lacks them."""
+    fields = (consent.field for consent in CONSENTS)
+    return {field: True for field in fields if plan["confirmation"].get(field) and not body.get(field)}
 
 
 def with_outdated_backup(plan: views.RescueView) -> list[views.PlannedGuestView]:

@@ -5,6 +5,7 @@ import shlex
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from functools import partial
+from math import ceil
 
 from attrs import Factory, define, evolve
 
@@ -28,7 +29,10 @@ LOCKED_READ = 30
 _OTHER_KEY = re.compile(r"(wrong|missing) key|manifest has no signature")
 """Matches the errors of proxmox-backup-client about a wrong or missing encryption key."""
 OPENED_TOGETHER = 12
-"""How many backups one command opens, one after the other."""
+"""How many backups one command opens, one after the other, unless that would take too many commands."""
+COMMANDS_PER_NODE = 4
+MOST_OPENED_TOGETHER = 250
+"""The length of a command has a limit."""
 
 
 async def read_ahead(guest_query: GuestQuery, guests: Sequence[StoredGuest]) -> None:
@@ -37,15 +41,22 @@ async def read_ahead(guest_query: GuestQuery, guests: Sequence[StoredGuest]) -> 
     local = [guest for guest in guests if any(disk.storage not in shared for disk in guest.disks)]
     wanted: dict[str, list[backups.ListedBackup]] = {}
     for guest, (listed, _) in zip(local, await each(partial(list_backups, guest_query), local), strict=True):
-        newest = next((backup for backup in listed if not backup.defect), None)
-        if newest is not None and newest not in guest_query.opened:
+        if (newest := next((backup for backup in listed if not backup.defect), None)) is not None:
             wanted.setdefault(nodes_with_backup(guest_query, guest, newest)[0], []).append(newest)
-    batches = [
-        (node, tuple(listed[start : start + OPENED_TOGETHER]))
-        for node, listed in wanted.items()
-        for start in range(0, len(listed), OPENED_TOGETHER)
-    ]
-    await each(partial(_open_together, guest_query), batches)
+    await each(partial(_open_all, guest_query), wanted.items())
+
+
+async def _open_all(guest_query: GuestQuery, wanted: tuple[str, Sequence[backups.ListedBackup]]) -> None:
+    """Open these backups on one node. A command has a time limit, so it goes on while they make progress."""
+    node, listing = wanted
+    left = tuple(backup for backup in listing if backup not in guest_query.opened)
+    while left:
+        size = min(max(OPENED_TOGETHER, ceil(len(left) / COMMANDS_PER_NODE)), MOST_OPENED_TOGETHER)
+        batches = [(node, left[start : start + size]) for start in range(0, len(left), size)]
+        await each(partial(_open_together, guest_query), batches)
+        before, left = left, tuple(backup for backup in left if backup not in guest_query.opened)
+        if left == before or size == OPENED_TOGETHER:
+            return
 
 
 async def _open_together(

@@ -11,7 +11,7 @@ from types import MappingProxyType
 
 from attrs import evolve, frozen
 
-from provd.cluster.dead_node.backup_search import with_backup
+from provd.cluster.dead_node.backup_search import read_ahead, with_backup
 from provd.cluster.dead_node.detaching import with_advice_to_detach
 from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.free_space import missing_room_on_own_node
@@ -29,10 +29,13 @@ from provd.domain.guests.recovery_options import GuestRecovery, recovery_of
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.restore.mounts import unescape
 from provd.proxmox.read import guests as guest_reader
+from provd.proxmox.read.cache import shared_in_dry_run
 from provd.proxmox.read.guest_config import Volume, is_runtime_path, is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.node import services
+from provd.proxmox.read.paths import ApiReader
 from provd.proxmox.read.probe import ClusterObservation, Probe, RunOn, each
+from provd.proxmox.read.storage_definitions import read_storages
 
 Located = tuple[Place, str]
 """Where a volume is, and a note for the owner."""
@@ -46,12 +49,15 @@ async def read_recoveries(
     *,
     dead: DeadNode | None = None,
     backed_up_guests: Mapping[int, BackedUpGuest] = MappingProxyType({}),
+    api: ApiReader | None = None,
 ) -> Sequence[GuestRecovery]:
     """Return the recovery options of the guests on `node`, and of the `others` wherever they are.
 
     Raises `ClusterFailed`.
     """
-    guests, reader = await RecoveryReader.open(run_on, view, node, others, dead=dead)
+    guests, reader = await RecoveryReader.open(run_on, view, node, others, dead=dead, api=api)
+    whole = [all(disk.is_found for disk in disks) for disks in await each(reader.disks, guests)]
+    await read_ahead(reader, [guest for guest, is_whole in zip(guests, whole, strict=True) if not is_whole])
 
     async def recovery(guest: StoredGuest) -> GuestRecovery:
         """Return the guest's recovery option. Another backup only counts if its final backup is of no use."""
@@ -78,18 +84,20 @@ class RecoveryReader(GuestQuery):
         *,
         dead: DeadNode | None = None,
         defined: Mapping[str, StorageDefinition] | None = None,
+        api: ApiReader | None = None,
     ) -> tuple[Sequence[StoredGuest], "RecoveryReader"]:
         """Read the guests of `node` and the `others`, and return them with a reader for them.
 
-        `defined` has the storages, if they were just read. Raises `ClusterFailed`.
+        `defined` has the storages, if they were just read. The readers of one dry run share their answers.
+        Raises `ClusterFailed`.
         """
-        probe = Probe(run_on)
+        probe = shared_in_dry_run(Probe, Probe(run_on, api))
         guests = await probe.ask(view.online, guest_reader.read_guests, node, tuple(others))
         if isinstance(guests, NoAnswer):
             raise ClusterFailed(guests.reason)
         storages: Mapping[str, StorageDefinition] | NoAnswer = defined or {}
         if guests and not defined:
-            storages = await probe.ask(view.online, guest_reader.read_storages)
+            storages = await probe.ask(view.online, read_storages, probe.api)
         if isinstance(storages, NoAnswer):
             raise ClusterFailed(storages.reason)
         vmids = tuple(guest.vmid for guest in guests)

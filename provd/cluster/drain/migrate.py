@@ -24,6 +24,7 @@ from provd.domain.text.wording import duration
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands import leave
 from provd.proxmox.context import OperationContext
+from provd.proxmox.read.placement.preconditions import reusing_preconditions
 from provd.store import hosts
 from provd.store.database import Db
 from provd.store.guests import guests_away
@@ -89,29 +90,31 @@ class GuestMigration:
 
         refusals: dict[tuple[int, str], str] = {}
         # A move can take hours, so the rest is planned again after each one.
-        while placements := await next_moves(refusals):
-            _require_places(placements, may_restart=may_restart)
-            guest = placements[0].guest
-            target = placements[0].target
-            await remember(guest, "")
-            failure: str | ClusterFailed
-            try:
-                failure = await self._migrate(context, placements[0])
-            except ClusterFailed as exc:
-                failure = exc
-            if isinstance(failure, ClusterFailed):
-                # After a lost connection, the migration may still be running.
-                if not isinstance(failure.__cause__, SshFailed):
-                    await has_stayed(guest)
-                raise failure
-            if not failure:
-                await remember(guest, target)
-            elif await has_stayed(guest):
-                refusals[guest.vmid, target] = failure
-                message = f"{guest.label} could not migrate to {target}: {failure}"
-                await context.report(Event.GUEST_MOVES, message, Level.WARNING)
-            else:
-                raise _not_migrated(guest, f"{target}: {failure}")
+        with reusing_preconditions() as known:
+            while placements := await next_moves(refusals):
+                _require_places(placements, may_restart=may_restart)
+                guest = placements[0].guest
+                target = placements[0].target
+                await remember(guest, "")
+                failure: str | ClusterFailed
+                try:
+                    failure = await self._migrate(context, placements[0])
+                except ClusterFailed as exc:
+                    failure = exc
+                if isinstance(failure, ClusterFailed):
+                    # After a lost connection, the migration may still be running.
+                    if not isinstance(failure.__cause__, SshFailed):
+                        await has_stayed(guest)
+                    raise failure
+                if not failure:
+                    await remember(guest, target)
+                elif await has_stayed(guest):
+                    known.forget()
+                    refusals[guest.vmid, target] = failure
+                    message = f"{guest.label} could not migrate to {target}: {failure}"
+                    await context.report(Event.GUEST_MOVES, message, Level.WARNING)
+                else:
+                    raise _not_migrated(guest, f"{target}: {failure}")
 
     async def require_fit_for_ha(self, context: OperationContext, objection: Objection) -> None:
         """Raise `ClusterFailed` if HA would return a guest that the host cannot run after maintenance."""
@@ -138,13 +141,18 @@ class GuestMigration:
         except ClusterFailed as exc:
             raise context.incomplete(Event.GUEST_STAYS, f"the guests did not migrate back: {exc}") from exc
         failures = []
-        for guest in (guest for guest in everything if guest.vmid in moved):
-            try:
-                await self._return_guest(context, guest, objection, may_restart=moved[guest.vmid].may_restart)
-                await _forget(context, guest)
-            except (ClusterFailed, DeadlinePassed) as exc:
-                await context.report(Event.GUEST_STAYS, exc.reason.cause, Level.WARNING)
-                failures.append(exc.reason.cause)
+        returning = [guest for guest in everything if guest.vmid in moved]
+        with reusing_preconditions(ahead=returning) as known:
+            for guest in returning:
+                try:
+                    await self._return_guest(
+                        context, guest, objection, may_restart=moved[guest.vmid].may_restart
+                    )
+                    await _forget(context, guest)
+                except (ClusterFailed, DeadlinePassed) as exc:
+                    known.forget()
+                    await context.report(Event.GUEST_STAYS, exc.reason.cause, Level.WARNING)
+                    failures.append(exc.reason.cause)
         if failures:
             raise Incomplete("; ".join(failures))
 

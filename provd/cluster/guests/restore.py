@@ -17,6 +17,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import size
 from provd.proxmox.read import guests
 from provd.proxmox.read.guests import Run, StoredGuest
+from provd.proxmox.read.storage_definitions import read_storages
 
 PROGRESS_SECONDS = 10.0
 
@@ -129,7 +130,7 @@ async def _unused(
     """
     old = [volume for volume in guest.config.volumes() if volume.key.startswith("unused")]
     if old and not is_home:
-        defined = await guests.read_storages(run)
+        defined = await read_storages(run)
         old = [volume for volume in old if volume.storage in defined and defined[volume.storage].is_shared]
     names = [
         volume.name

@@ -11,9 +11,9 @@ from provd.cluster.guests.restore_volumes.recipe import Recipe
 from provd.cluster.guests.restore_volumes.sizes import is_subvolume
 from provd.domain.errors import ClusterFailed
 from provd.domain.failures import NoAnswer
-from provd.proxmox.read import guests
 from provd.proxmox.read.guests import Run
 from provd.proxmox.read.probe import Probe
+from provd.proxmox.read.storage_definitions import read_storages
 
 MOST_ENLARGEMENTS = 4
 
@@ -47,7 +47,7 @@ async def restore_with_retries(run: Run, candidate: RestoreCandidate, attempt: A
     """
     probe = Probe(lambda _, command: run(command))
     if candidate.guest.kind == "lxc" and _depends_on_storage_types(candidate):
-        if isinstance(defined := await probe.ask([candidate.node], guests.read_storages), NoAnswer):
+        if isinstance(defined := await probe.ask([candidate.node], read_storages), NoAnswer):
             raise ClusterFailed(f"provd could not read the storages: {defined.reason}")
         candidate = evolve(candidate, defined=defined)
     if candidate.ordinary().temporary:

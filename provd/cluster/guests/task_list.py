@@ -100,6 +100,7 @@ class TaskList:
                 node.name if node is not None else node_name(host, dead.settings),
                 read(lambda db: known_guests(db, host_id)),
                 dead=dead,
+                api=self.old_system.admin.api_reader_among(view.online),
             )
 
         def write(change: Change) -> None:

@@ -26,6 +26,7 @@ from provd.proxmox.read import guests
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterObservation
+from provd.proxmox.read.storage_definitions import read_storages
 from provd.store.cluster import paused_replication
 from provd.store.host_changes import AppState, Change
 from provd.store.recovery import discarded_old_data
@@ -268,7 +269,7 @@ class ReplicationGuard:
                 vmid=vmid,
                 guest=guest,
                 former_settings=paused.settings if paused else {},
-                storages=await guests.read_storages(partial(self._any_node.run, view.online)),
+                storages=await read_storages(partial(self._any_node.run, view.online)),
             )
             if guest:
                 await self._update_record(guest, view.jobs_of(vmid))

@@ -15,7 +15,7 @@ from provd.domain.recovery.failback import Line
 from provd.domain.recovery.old_volume_names import without_base
 from provd.domain.recovery.paused_replication import PausedJob
 from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest, output_of, read_absent
-from provd.proxmox.read.placement.migrations import Answers
+from provd.proxmox.read.paths import Answers
 from provd.proxmox.read.placement.resources import read_free_space
 from provd.proxmox.ssh.shell import shell
 
@@ -47,7 +47,7 @@ async def _get(run: Run, path: str) -> Answers:
     """Run `pvesh get` for an API path, and return its JSON answer under the name `rows`."""
     # Perl prints a number that it has read from a text as a string.
     text = re.sub(r'("(?:ctime|rate)":)"([\d.]+)"', r"\1\2", await output_of(run, shell(_GET, path)))
-    return Answers(text, path)
+    return Answers.parse(text, path)
 
 
 async def read_times(run: Run, node: str, storage: StorageDefinition) -> Mapping[str, int]:

@@ -22,6 +22,7 @@ from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.placement.resources import read_offers
 from provd.proxmox.read.probe import ClusterObservation, Probe, T, each, run_on
+from provd.proxmox.read.storage_definitions import read_storages
 
 
 @frozen(kw_only=True)
@@ -80,7 +81,7 @@ async def observe_home(admin: ClusterAdmin, host: Host, guests: Sequence[Rescued
         stored.vmid: stored
         for stored in _require_answer(await probe.ask([node], guest_reader.read_guests, node, vmids))
     }
-    storages = _require_answer(await probe.ask([node], guest_reader.read_storages))
+    storages = _require_answer(await probe.ask([node], read_storages))
     named = {volume.partition(":")[0] for line in lines for volume in volumes_of(line)}
     named |= {volume.storage for guest in guests for volume in GuestConfig(guest.settings, False).volumes()}
     named |= {disk.storage for guest in guests if guest.vmid in configs for disk in configs[guest.vmid].disks}

@@ -11,5 +11,7 @@ class FoundGuests:
 
     everyone: tuple[KnownGuest, ...] = ()
     """With their addresses."""
+    unread: tuple[str, ...] = ()
+    """The labels of those whose configuration did not arrive, so that their addresses may be missing."""
     inherited: tuple[str, ...] = ()
     """The labels of those that an earlier node with the same name has left behind."""

@@ -8,7 +8,8 @@ from provd.domain.provisioning.profile_storage import ProfileStorage
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.profile.data_pools import DataPools
 from provd.host_os.scripts import Run, run_script
-from provd.proxmox.read.guests import StorageDefinition, read_storages
+from provd.proxmox.read.guests import StorageDefinition
+from provd.proxmox.read.storage_definitions import read_storages
 
 Definitions = Mapping[str, StorageDefinition]
 

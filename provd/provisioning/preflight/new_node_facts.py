@@ -69,6 +69,7 @@ class NewNodeReader:
         networks = {node.management for node in nodes if node.management} if nodes else {"vmbr0"}
         found = FoundGuests(
             everyone=tuple(_seen_from(networks, guest, configs.get(vmid)) for vmid, guest in known.items()),
+            unread=tuple(guest.label for guest in survey.guests if guest.vmid not in configs),
             # Only its configuration has the name of such a guest.
             inherited=tuple(known.get(guest.vmid, guest).label for guest in left),
         )

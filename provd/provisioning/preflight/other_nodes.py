@@ -54,7 +54,7 @@ class OtherNodesReader:
         if not guests:
             return configs
         with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed):
-            with suppress(ClusterFailed):
+            with trio.move_on_after(READ_SECONDS / 2), suppress(ClusterFailed):
                 run = partial(self.admin.run, avoid=name)
                 stored = await read_guests(run, "", [guest.vmid for guest in guests])
                 return {guest.vmid: guest.config for guest in stored}

@@ -69,8 +69,11 @@ _BOOT_FROM_NETWORK = _NETWORK_ENTRY + '[ -z "$entry" ] || efibootmgr -q -n "$ent
 # provd may lose the connection meanwhile, above all if it runs in this guest. So nothing is printed before
 # the end, since a program that writes to a closed connection dies, and another attempt waits for this one.
 # For services of HA, `qm migrate` and `pct migrate` only send a request to HA.
+# $6 is `live`, `stopped`, or the seconds for a shutdown. Reading the status costs seconds, and is rarely
+# needed: Proxmox VE moves a VM that has stopped offline, and refuses a guest that has started.
+# `--force` is for the devices of a stopped VM. A running one would ignore its replication with it.
 _MIGRATE = """\
-program="$1" kind="$2" vmid="$3" node="$4" target="$5" timeout="$6" shares="$7"
+program="$1" kind="$2" vmid="$3" node="$4" target="$5" way="$6" shares="$7"
 shift 7
 edit_shares() {
     [ -n "$shares" ] || return 0
@@ -81,15 +84,22 @@ start() {
     pvesh create "/nodes/$1/$kind/$vmid/status/start"
     pvesh get "/nodes/$1/$kind/$vmid/status/current" --output-format json | grep -q '"status":"running"'
 }
+is_stopped() { [ "$("$program" status "$vmid")" = "status: stopped" ]; }
+migrate_stopped() {
+    [ "$kind" = lxc ] || set -- "$@" --force 1
+    "$program" migrate "$vmid" "$target" "$@"
+}
 migrate() {
     ls "${PROVD_ROOT:-}/etc/pve/nodes/$node"/*/"$vmid.conf" >/dev/null || return 0
-    if [ "$("$program" status "$vmid")" = "status: stopped" ]; then
-        [ "$kind" = lxc ] || set -- "$@" --force 1
-        "$program" migrate "$vmid" "$target" "$@"
-    elif [ -z "$timeout" ]; then
+    if [ "$way" = live ]; then
         "$program" migrate "$vmid" "$target" --online 1 --with-local-disks 1 "$@"
+    elif [ "$way" = stopped ] || { [ "$kind" = qemu ] && is_stopped; }; then
+        migrate_stopped "$@"
+    elif ! stopping="$("$program" shutdown "$vmid" --timeout "$way" 2>&1)"; then
+        case "$stopping" in *"CT $vmid not running"*) migrate_stopped "$@"; return ;; esac
+        echo "$stopping"
+        return 3
     else
-        "$program" shutdown "$vmid" --timeout "$timeout" || return 3
         if "$program" migrate "$vmid" "$target" "$@"; then
             start "$target" && return
             pvesh create "/nodes/$target/$kind/$vmid/migrate" --target "$node" >/dev/null 2>&1
@@ -203,19 +213,20 @@ def migrate_command(
     """Return the command for the guest's node that migrates the guest and waits for the end.
 
     `shutdown`: a running guest may take so many seconds to shut down, and starts again afterwards, if need be
-    on its old node. It is never stopped hard. With None, it moves live.
+    on its old node. It is never stopped hard. With None, it moves live, or offline if `guest` is stopped.
 
     `storages`: local storages, each with the one that gets its volumes.
 
     `shares`: the keys of bind mounts that the target has too. They are marked as shared only meanwhile.
     """
     program = program_of(guest.kind)
-    timeout = "" if shutdown is None else str(round(shutdown))
+    is_live = guest.kind == "qemu" and guest.status != "stopped"
+    way = str(round(shutdown)) if shutdown is not None else "live" if is_live else "stopped"
     vmid = str(guest.vmid)
     pairs = ",".join(map(":".join, storages))
     options = ["--target-storage" if guest.kind == "lxc" else "--targetstorage", pairs] if pairs else []
     nodes = _name(guest.node), _name(target)
-    return shell(_MIGRATE, program, guest.kind, vmid, *nodes, timeout, "|".join(shares), *options)
+    return shell(_MIGRATE, program, guest.kind, vmid, *nodes, way, "|".join(shares), *options)
 
 
 def boot_entry_command(mac: Mac) -> str:

@@ -6,9 +6,7 @@ from collections.abc import Mapping, Sequence
 from attrs import frozen
 
 from provd.proxmox.read.guests import Run
-from provd.proxmox.read.placement.migrations import query_cluster
-
-_JOBS = "/cluster/backup"
+from provd.proxmox.read.paths import BACKUP_JOBS, RESOURCES, ApiReader, read_paths
 
 
 @frozen(kw_only=True)
@@ -53,8 +51,8 @@ class BackupJobs:
         return list(filter(selects, self.jobs))
 
 
-async def read_jobs(run: Run) -> BackupJobs:
-    """Read the cluster's backup jobs and the pools of its guests over SSH. Raises `ClusterFailed`."""
-    answers = await query_cluster(run, [_JOBS])
-    pools = {row.vmid: row.pool for row in answers.table(_Resource, "/cluster/resources")}
-    return BackupJobs(answers.table(BackupJob, _JOBS), pools)
+async def read_jobs(run: Run, api: ApiReader | None = None) -> BackupJobs:
+    """Read the cluster's backup jobs and the pools of its guests. Raises `ClusterFailed`."""
+    answers = await read_paths(run, [BACKUP_JOBS, RESOURCES], api)
+    pools = {row.vmid: row.pool for row in answers.table(_Resource, RESOURCES)}
+    return BackupJobs(answers.table(BackupJob, BACKUP_JOBS), pools)

@@ -19,7 +19,7 @@ from provd.domain.guests.copy_time import WIDEST_ZONES, TimeRange, range_of
 from provd.proxmox.read.backup_times import read_file_times, time_of_file
 from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.proxmox.read.guests import CONTENT, MAY_USE, Run, StoredGuest, output_of
-from provd.proxmox.read.placement.migrations import GET_ALL, Answers
+from provd.proxmox.read.paths import GET_ALL, Answers
 from provd.proxmox.ssh.shell import shell
 from provd.system import clock
 
@@ -167,10 +167,12 @@ async def read_contents(
 ) -> Mapping[ListedBackup, BackupContent]:
     """Read the contents of several backups with one command on `node`.
 
-    Unreadable ones are left out: `read_content` tells why.
+    Those that it has not reached in time are left out, like unreadable ones: `read_content` tells why.
     """
     paths = {backup: f"/nodes/{node}/vzdump/extractconfig?volume={backup.volume}" for backup in listed}
-    answers = Answers(await output_of(run, shell('timeout 40 perl -e "$@"', GET_ALL, *paths.values())), node)
+    answers = Answers.parse(
+        (await run(shell('timeout 40 perl -e "$@"', GET_ALL, *paths.values()))).stdout, node
+    )
     contents = {}
     for backup, path in paths.items():
         with suppress(ClusterFailed):

@@ -34,6 +34,9 @@ class SharedAnswers:
                 self._found[question] = await ask()
             return cast("T", self._found[question])
 
+    def setdefault(self, question: Hashable, value: T) -> T:
+        return cast("T", self._found.setdefault(question, value))
+
 
 _DRY_RUN: ContextVar[SharedAnswers | None] = ContextVar("answers of a dry run", default=None)
 
@@ -65,3 +68,9 @@ async def once_per_dry_run(question: Hashable, ask: Callable[[], Awaitable[T]]) 
     """
     answers = _DRY_RUN.get()
     return await (answers.get(question, ask) if answers is not None and answers.is_open else ask())
+
+
+def shared_in_dry_run(key: Hashable, value: T) -> T:
+    """Return `value`, or during a dry run the first one that was given with this key."""
+    answers = _DRY_RUN.get()
+    return answers.setdefault(key, value) if answers is not None and answers.is_open else value

@@ -114,7 +114,7 @@ class GuestConfig:
     raw: tuple[tuple[str, str], ...] = ()
     """The keys of a container that go to LXC unchanged."""
     sections: tuple["GuestConfig", ...] = ()
-    """The sections of snapshots and pending changes."""
+    """The sections of snapshots and pending changes. From a node, they only have the volumes that are new."""
 
     @classmethod
     def parse(cls, text: str) -> Self:

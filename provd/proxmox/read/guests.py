@@ -1,9 +1,8 @@
-"""Reads guest configurations, storages, volumes and replicas over SSH, also those of a dead node's guests.
+"""Reads guest configurations, volumes and replicas over SSH, also those of a dead node's guests.
 
 Every function that runs a command raises `ClusterFailed` if it fails.
 """
 
-import json
 import re
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
@@ -16,7 +15,6 @@ from provd.domain.disks.file_systems import is_shared
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import guest_label
-from provd.proxmox.api.responses import parse_rows, with_underscores
 from provd.proxmox.read.cluster.survey_parse import StorageSettings
 from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.ssh.shell import shell
@@ -29,38 +27,7 @@ MAY_USE = files(__package__).joinpath("active_storage.sh").read_text()
 CONTENT = MAY_USE + files(__package__).joinpath("content.sh").read_text()
 PLACEHOLDER = files(__package__).joinpath("placeholder.sh").read_text()
 
-# Prints the guests of one node, and those with the other IDs wherever they are, without their notes, which
-# can be long. A migration moves a file at any moment, so a reading counts only if the list is the same
-# afterwards. During a restore by provd, the configuration in the `.restoring` file counts.
-_GUESTS = r"""
-cd "${PROVD_ROOT:-}/etc/pve/nodes" || exit
-node="$1"
-shift
-list() { printf '%s\n' */qemu-server/*.conf */lxc/*.conf */*/*.conf.restoring; }
-show() {
-    while read -r file; do
-        [ -e "$file" ] || continue
-        vmid="${file##*/}"
-        case " $* " in *" ${vmid%%.*} "*) ;; *) [ "${file%%/*}" = "$node" ] || continue;; esac
-        case "$file" in
-            *.restoring) is_placeholder "${file%.*}" || continue;;
-            *) [ ! -e "$file.restoring" ] || ! is_placeholder "$file" || continue;;
-        esac
-        sum="$(cksum <"$file")" && printf '%s %s ' "$file" "$sum" || return
-        awk '!/^#/ { printf "%s\t", $0 } END { print "" }' "$file" || return
-    done
-}
-for _ in $(seq 20); do
-    listed="$(list)"
-    shown="$(printf '%s\n' "$listed" | show "$@")"
-    status=$?
-    [ "$(list)" != "$listed" ] || { printf '%s\n' "$shown"; exit "$status"; }
-done
-echo "guests keep moving between the nodes" >&2
-exit 1
-"""
-
-_STORAGES = "pvesh get /storage --output-format json"
+_GUESTS = PLACEHOLDER + files(__package__).joinpath("guest_files.sh").read_text()
 
 _VOLUMES = r"""
 listed="$(content_of "$1")" || exit
@@ -145,7 +112,7 @@ class StoredGuest:
 
 @frozen(kw_only=True)
 class StorageDefinition(StorageSettings):
-    """A row of `/storage` as read over SSH, or an entry of a saved storage.cfg."""
+    """A row of `/storage`, or an entry of a saved storage.cfg."""
 
     sparse: int = 0
     namespace: str = ""
@@ -194,7 +161,7 @@ async def read_guests(run: Run, node: str, others: Collection[int] = ()) -> Sequ
     """Return the guests of `node`, and those with the IDs in `others` on any node, sorted by ID. Raises
     `ClusterFailed`.
     """
-    output = await output_of(run, shell(PLACEHOLDER + _GUESTS, node, *map(str, others)))
+    output = await output_of(run, shell(_GUESTS, node, *map(str, others)))
     found = re.findall(r"(?m)^([^/\n]+)/([\w-]+)/([0-9]{1,9})\.conf(\.restoring)? (\d+ \d+) (.*)$", output)
     with_own_file = {vmid for _, _, vmid, aside, _, _ in found if not aside}
     guests = [
@@ -215,15 +182,6 @@ async def read_guests(run: Run, node: str, others: Collection[int] = ()) -> Sequ
 def _with_create_lock(config: str) -> str:
     """Add `lock: create` to a configuration with tabs for line ends, in front of its first section."""
     return re.sub(r"(?=\t\[)|$", "\tlock: create", config, count=1)
-
-
-async def read_storages(run: Run) -> Mapping[str, StorageDefinition]:
-    """Return the cluster's storage definitions by their IDs. Raises `ClusterFailed`."""
-    try:
-        data = json.loads(await output_of(run, shell(_STORAGES)), object_hook=with_underscores)
-    except ValueError as exc:
-        raise ClusterFailed("the list of storages is not valid") from exc
-    return {row.storage: row for row in parse_rows(StorageDefinition, data, "/storage")}
 
 
 async def read_volumes(run: Run, storage: str) -> frozenset[str]:

@@ -16,6 +16,7 @@ from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.recovery.paused_replication import PausedReplication
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import Run
+from provd.proxmox.read.paths import ApiReader
 from provd.store.database import now
 from provd.store.guests.future_dates import FutureDates
 from provd.system.ssh.ssh_client import Completed
@@ -121,6 +122,8 @@ class Probe:
     """
 
     run_on: RunOn
+    api: ApiReader | None = None
+    """For the queries that take one."""
     _answers: dict[Hashable, object] = Factory(dict)
     _asking: defaultdict[Hashable, trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
     _logins: defaultdict[str, trio.Semaphore] = Factory(lambda: defaultdict(lambda: trio.Semaphore(AT_ONCE)))

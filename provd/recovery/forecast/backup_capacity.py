@@ -50,7 +50,7 @@ async def has_oversized_disk(death: AssumedDeath, guest: StoredGuest, storage: s
 
 async def _job_storages(death: AssumedDeath, guest: StoredGuest) -> set[str]:
     """Return the storages to which enabled backup jobs save the guest. Empty if the jobs are unreadable."""
-    jobs = await death.today.probe.ask(death.today.view.online, read_jobs)
+    jobs = await death.today.probe.ask(death.today.view.online, read_jobs, death.today.probe.api)
     if isinstance(jobs, NoAnswer):
         return set()
     names = {job.storage for job in jobs.of(guest.vmid) if job.enabled and job.node in ("", guest.node)}

@@ -43,6 +43,9 @@ from provd.store.admin.first_steps import Guide
 SPARE_SECONDS = 10.0
 """How long before its caller's deadline the forecast stops and returns what it has."""
 
+HOSTS_AT_ONCE = 3
+"""Each holds the configuration backup of its node, which can be large."""
+
 _CONFIRMED = RescueRequest(old_system_is_off=True, lower_expected_votes=True)
 
 
@@ -93,7 +96,9 @@ class Forecaster:
         vmids = [guest.vmid for guest in survey.guests]
         view = ClusterObservation.of(survey, admin.future_dates)
         with one_dry_run():  # The forecasts of all hosts share their reads.
-            guests, reader = await RecoveryReader.open(run, view, node="", others=vmids)
+            guests, reader = await RecoveryReader.open(
+                run, view, node="", others=vmids, api=admin.api_reader_among(view.online)
+            )
             self._prune_cache(reader.storages, guests)
             reader = evolve(reader, opened=self._opened)
             addresses = {guest.vmid: guest.config.addresses for guest in guests}
@@ -103,10 +108,14 @@ class Forecaster:
                 own = await read_own_facts(self.copies, reader.probe, reader.view.online)
             late = "the check ran out of time, because nodes or storages were slow to answer"
             forecasts = [NodeForecast(node=host.hostname, at=survey.at, problem=late) for host in hosts]
+            limiter = trio.CapacityLimiter(HOSTS_AT_ONCE)
+
+            async def forecast(index: int) -> None:
+                async with limiter:
+                    forecasts[index] = await self._try_forecast(hosts[index], survey, reader, guests, own)
+
             with trio.move_on_at(trio.current_effective_deadline() - SPARE_SECONDS):
-                # One after the other, because the configuration backup of a node can be large.
-                for index, host in enumerate(hosts):
-                    forecasts[index] = await self._try_forecast(host, survey, reader, guests, own)
+                await each(forecast, range(len(hosts)))
             return forecasts
 
     def _prune_cache(self, storages: Mapping[str, StorageDefinition], guests: Sequence[StoredGuest]) -> None:

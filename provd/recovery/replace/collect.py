@@ -96,7 +96,13 @@ class ReplacementReader:
         )
         try:
             recoveries = await read_recoveries(
-                run, view, facts.node, former, dead=_old_node(facts), backed_up_guests=facts.backed_up_guests
+                run,
+                view,
+                facts.node,
+                former,
+                dead=_old_node(facts),
+                backed_up_guests=facts.backed_up_guests,
+                api=admin.api_reader_among(view.online),
             )
             return evolve(facts, guests=recoveries)
         except ClusterFailed as exc:

@@ -101,7 +101,9 @@ class RescueReader:
         last_reading = read(node_readings.everyone).get(host.hostname, Reading())
         with_reversed_job = await _with_reversed_job(admin, view, node)
         others = {*known, *with_reversed_job, *(guest.vmid for guest in last_reading.guests)}
-        stored, reader = await RecoveryReader.open(partial(run_on, admin), view, node, others, dead=dead)
+        stored, reader = await RecoveryReader.open(
+            partial(run_on, admin), view, node, others, dead=dead, api=admin.api_reader_among(view.online)
+        )
         memory.storages = reader.storages
         stored = await _before_unfinished_moves(reader, stored)
         reader = evolve(
@@ -180,7 +182,9 @@ class RescueReader:
             for snippet in guest.config.snippets
             if not reader.has_died(snippet, reader.node)
         )
-        if isinstance(offers := await reader.probe.ask(nodes, read_offers, snippets), NoAnswer):
+        if isinstance(
+            offers := await reader.probe.ask(nodes, read_offers, snippets, reader.probe.api), NoAnswer
+        ):
             return offers
         # Other paths are never taken along, and probing one on a dead share would hang.
         paths = {

@@ -17,6 +17,7 @@ from provd.operations.context import ASK_SECONDS
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.proxmox.read import guests
+from provd.proxmox.read.cache import once_per_dry_run
 from provd.recovery.rescue.collect import RescueReader
 from provd.recovery.rescue.decide import decide
 from provd.recovery.rescue.explain import UNCONFIRMED
@@ -36,12 +37,19 @@ class Rescues:
     reader: RescueReader
     operations: Operations
 
-    async def plan(self, host_id: HostId, request: RescueRequest) -> RescuePlan:
+    async def plan(self, host_id: HostId, request: RescueRequest, *, confirmed: bool = False) -> RescuePlan:
         """Return the rescue plan as a dry run, with a blocker if the host is busy.
 
-        It changes nothing. Raises `Invalid` and `NotFound`.
+        With `confirmed`, it assumes the confirmations about the dead node that the plan needs. It changes
+        nothing. Raises `Invalid` and `NotFound`.
         """
-        plan = decide(await self._facts(host_id, request), request)
+        choices = tuple((guest.vmid, guest.backup) for guest in request.guests)
+        facts = await once_per_dry_run(("rescue", host_id, choices), partial(self._facts, host_id, request))
+        plan = decide(facts, request)
+        if confirmed:
+            is_off = request.old_system_is_off or plan.needs_off_confirmation
+            lowers_votes = request.lower_expected_votes or plan.lowers_votes
+            plan = decide(facts, evolve(request, old_system_is_off=is_off, lower_expected_votes=lowers_votes))
         if busy := self.app_state.store.read(lambda db: operations.busy(db, hosts.get(db, host_id))):
             return evolve(plan, checks=(impossible("operation", f"{busy}."), *plan.checks))
         return plan

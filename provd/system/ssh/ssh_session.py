@@ -13,8 +13,8 @@ from provd.domain.errors import SshFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.keys import KeyPair
 
-OUTPUT_LIMIT = 1 << 20
-"""Maximum bytes of stdout and stderr together."""
+OUTPUT_LIMIT = 16 << 20
+"""Maximum bytes of stdout and stderr together. A guest with 30 snapshots needs up to 10 kB in a reply."""
 
 CLOSE_SECONDS = 2.0
 """How long a clean shutdown may take before the connection is dropped."""

@@ -48,7 +48,7 @@ from provd.store.host_os import config_backup
 from provd.web.hosts.host_views import check_password
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
-from provd.web.recovery import failback, next_step, rescue
+from provd.web.recovery import failback, rescue
 from provd.web.recovery import guests as guest_tasks
 from provd.web.rendering import fragment, wants_fragment
 
@@ -336,5 +336,4 @@ def blueprint(parts: Parts) -> Blueprint:
     guest_tasks.add_routes(api, parts)
     rescue.add_routes(api, parts)
     failback.add_routes(api, parts)
-    next_step.add_routes(api, parts)
     return api

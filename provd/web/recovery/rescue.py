@@ -264,7 +264,13 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
     @api.post("/hosts/<id:host_id>/rescue")
     @endpoint
     async def rescue_guests(
-        host_id: HostId, body: RescueRequest, *, dry_run: Annotated[bool, "Only show the plan."] = False
+        host_id: HostId,
+        body: RescueRequest,
+        *,
+        dry_run: Annotated[bool, "Only show the plan."] = False,
+        assume_confirmed: Annotated[
+            bool, "In a dry run, assume the confirmations about the dead node that it needs."
+        ] = False,
     ) -> Accepted[OperationView] | RescueView | Response:
         """Bring the guests of a dead node up on the other nodes, from shared storage, replicas and backups.
 
@@ -274,7 +280,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
         if not dry_run:
             operation, _ = await parts.recovery.rescues.start(host_id, body, g.actor)
             return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
-        plan = await parts.recovery.rescues.plan(host_id, body)
+        plan = await parts.recovery.rescues.plan(host_id, body, confirmed=assume_confirmed)
         if request.headers.get("X-Fragment") == "rows":
             return _as_rows(parts, host_id, plan)
         view = rescue_view(plan)

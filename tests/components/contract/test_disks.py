@@ -4,15 +4,9 @@ import pytest
 
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.backups import read_backups
-from provd.proxmox.read.guests import (
-    is_running,
-    read_guests,
-    read_mounts,
-    read_storages,
-    read_unmounted,
-    read_volumes,
-)
+from provd.proxmox.read.guests import is_running, read_guests, read_mounts, read_unmounted, read_volumes
 from provd.proxmox.read.node.machine import RUNNING_SYSTEM, describe_command, parse_description
+from provd.proxmox.read.storage_definitions import read_storages
 
 
 async def test_a_node_names_the_disk_of_its_system(pve):

@@ -4,7 +4,8 @@ from components.contract.backends import ROOT
 from components.contract.scratch import SIZE
 from provd.cluster.final_backup.commands import read_left_options
 from provd.domain.cluster.temporary_options import TemporaryOption
-from provd.proxmox.read.guests import read_logical_sizes, read_storages
+from provd.proxmox.read.guests import read_logical_sizes
+from provd.proxmox.read.storage_definitions import read_storages
 
 
 async def test_zfs_tells_the_uncompressed_size_of_a_subvolume(pve, scratch):

@@ -55,3 +55,27 @@ async def test_a_machine_with_a_lock_or_without_its_disk_stays(pve, scratch):
     await one.refusal(command)
     assert "does not exist" in await one.refusal(f"qm start {scratch.vmid}")
     assert (await scratch.stored()).node == one.name
+
+
+async def test_a_machine_that_has_stopped_since_the_plan_moves_offline(pve, scratch):
+    one, two, _ = pve.nodes
+    await scratch.machine(f"--scsi0 {pve.shared}:{SIZE}")
+    await one.output(migrate_command(await scratch.guest("running"), two.name, shutdown=None))
+    assert (await scratch.stored()).node == two.name
+    assert not await is_running(two.run, "qemu", scratch.vmid)
+
+
+async def test_a_machine_that_has_started_since_the_plan_stays(pve, scratch):
+    one, two, _ = pve.nodes
+    await scratch.machine(f"--scsi0 {pve.shared}:{SIZE}")
+    await one.output(f"qm start {scratch.vmid}")
+    assert "running" in await one.refusal(migrate_command(await scratch.guest(), two.name, shutdown=None))
+    assert await is_running(one.run, "qemu", scratch.vmid)
+
+
+async def test_a_container_that_has_stopped_since_the_plan_is_not_started(pve, scratch):
+    one, two, _ = pve.nodes
+    await scratch.container(f"--rootfs {pve.local}:1")
+    await one.output(migrate_command(await scratch.guest("running"), two.name, shutdown=60))
+    assert (await scratch.stored()).node == two.name
+    assert not await is_running(two.run, "lxc", scratch.vmid)

@@ -5,7 +5,7 @@ import pytest
 from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.profile_storage import ProfileStorage
 from provd.host_os.profile import storages
-from provd.proxmox.read.guests import read_storages
+from provd.proxmox.read.storage_definitions import read_storages
 
 STORAGE = ProfileStorage(id="contract", path="/run", content=("snippets",))
 

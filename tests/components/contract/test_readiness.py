@@ -7,12 +7,16 @@ import pytest
 
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.cluster import traffic
-from provd.proxmox.read.node.settings import get_with_pvesh
+from provd.proxmox.read.paths import read_paths
 
 
-async def test_the_api_and_pvesh_report_the_same_networks(pve):
+async def get_on(node, path):
+    return (await read_paths(node.run, [path])).data(path)
+
+
+async def test_the_api_and_the_node_report_the_same_networks(pve):
     by_api = await traffic.read_traffic_networks(pve.api.get)
-    assert by_api == await traffic.read_traffic_networks(partial(get_with_pvesh, pve.nodes[1].run))
+    assert by_api == await traffic.read_traffic_networks(partial(get_on, pve.nodes[1]))
 
 
 async def test_a_node_lists_its_address(pve):
@@ -22,7 +26,7 @@ async def test_a_node_lists_its_address(pve):
 
 async def test_a_healthy_node_can_use_its_storages(pve):
     node = pve.nodes[1]
-    get = partial(get_with_pvesh, node.run)
+    get = partial(get_on, node)
     assert await traffic.read_inactive_storages(get, node.name) == []
     assert node.name in (await traffic.read_storage_users(get))["local"]
 
@@ -30,4 +34,4 @@ async def test_a_healthy_node_can_use_its_storages(pve):
 async def test_a_failed_reply_is_no_empty_list(pve):
     node = pve.nodes[1]
     with pytest.raises(ClusterFailed):
-        await traffic.read_inactive_storages(partial(get_with_pvesh, node.run), "nobody")
+        await traffic.read_inactive_storages(partial(get_on, node), "nobody")

@@ -15,7 +15,7 @@ from provd.domain.recovery.old_volume_names import dated
 from provd.domain.recovery.paused_replication import PausedJob, PausedReplication
 from provd.proxmox.commands.leave import migrate_command
 from provd.proxmox.read.cluster.survey import read_jobs_without_run
-from provd.proxmox.read.guests import read_storages
+from provd.proxmox.read.storage_definitions import read_storages
 
 
 async def test_a_renamed_volume_outlives_each_job_and_migration(pve, scratch):

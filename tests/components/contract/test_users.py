@@ -2,24 +2,13 @@
 
 import pytest
 
+from components.contract.own_token import with_token
 from provd.domain.errors import ClusterFailed
-from provd.proxmox.api.client import ApiClient
 from provd.proxmox.credentials import commands
 from provd.proxmox.read.cluster.users import USERS, login_refusal, read_users
 from provd.store.database import now
 
-PROVD = "provd-contract@pve"
 ANNA = "anna-contract@pve"
-
-
-async def with_token(pve, scratch):
-    """A client with a token as provd creates it."""
-    node = pve.nodes[0]
-    token = commands.parse_token(await node.output(commands.add_token_command(PROVD, None)))
-    scratch.afterwards(node.run, commands.remove_user_command(PROVD))
-    api = ApiClient(pve.api.name, pve.api.client)
-    await api.use_token(token)
-    return api
 
 
 async def test_the_token_sees_that_an_account_is_disabled_expired_or_deleted(pve, scratch):

@@ -16,6 +16,7 @@ from deploy.lab.runtime import SIMULATOR
 from provd.proxmox.ssh.kept_login import IDLE_SECONDS
 from scenarios.cluster.clusters import cluster_with
 from scenarios.recovery.dead_nodes import container, died_with, share
+from support.simulator.charges import charged, in_series
 
 CONTAINERS = (100, 101, 102)
 
@@ -25,6 +26,8 @@ class Costs(NamedTuple):
     requests: int
     programs: int
     """Those that SSH commands start, including the ones inside the lab's stand-ins for Proxmox's programs."""
+    in_series: int
+    """The starts of Proxmox's Perl programs of which no two overlap. Each costs the owner almost 2 s."""
 
 
 async def _operate(world, kind, **body):
@@ -94,7 +97,10 @@ async def measure(work, directory):
     async with WORKS[work](directory / "lab") as run:
         await trio.sleep(IDLE_SECONDS)  # It gets no login from the preparation.
         first = len(simulation.trace)
-        with counted_programs(simulation, directory / "programs") as count_programs:
+        with (
+            counted_programs(simulation, directory / "programs") as count_programs,
+            charged(simulation) as starts,
+        ):
             await run()
         kinds = Counter(sent.kind for sent in simulation.trace[first:])
-        return Costs(kinds["login"], kinds["api"], count_programs())
+        return Costs(kinds["login"], kinds["api"], count_programs(), in_series(starts))

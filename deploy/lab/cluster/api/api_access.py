@@ -119,4 +119,9 @@ def delete_user(request: Request) -> None:
 def permissions(request: Request) -> Any:
     if path := request.parameters.get("path"):
         return {path: dict.fromkeys(request.caller.privileges(path), 1)}
-    return {path: dict.fromkeys(names, 1) for path, names in request.caller.privs.items()}
+    return {path: dict.fromkeys(names, 1) for path, names in request.caller.privs.items() if names}
+
+
+def acl(request: Request) -> Any:
+    """List the paths with an ACL of the caller. A path without privileges has the role NoAccess."""
+    return [{"path": path} for path in request.caller.privs if request.caller.may("Sys.Audit", "/access")]

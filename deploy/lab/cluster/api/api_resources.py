@@ -114,6 +114,15 @@ def storages(request: Request) -> Any:
     ]
 
 
+def mappings(request: Request) -> Any:
+    """List the resource mappings. Inaccessible ones are omitted silently."""
+    return [
+        {"id": key, "map": [f"node={name}" for name in nodes]}
+        for key, nodes in request.state.mappings.items()
+        if request.caller.may("Mapping.Audit", "/mapping")
+    ]
+
+
 def _find(state: ClusterState, name: str, kind: str = "rule") -> HaRule:
     found = next((rule for rule in state.ha_rules if rule.rule == name), None)
     if found is None:

@@ -38,6 +38,8 @@ ROUTES = (
     route("GET", "/access/users", "any", api_access.users),
     route("DELETE", "/access/users/{user}", "root", api_access.delete_user),
     route("GET", "/access/permissions", "any", api_access.permissions),
+    route("GET", "/access/acl", "any", api_access.acl),
+    route("GET", "/cluster/mapping/(pci|usb|dir)", "any", api_resources.mappings),
     route("GET", "/cluster/status", "Sys.Audit", api_status.cluster_status),
     route("GET", "/cluster/resources", "any", api_status.resources),
     route("GET", backup_jobs.PATH, "Sys.Audit", lambda request: backup_jobs.rows(request.view.cluster.pve)),

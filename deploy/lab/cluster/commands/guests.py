@@ -50,7 +50,7 @@ def pvesh(machine: Machine, words: list[str]) -> int:
     options = dict(zip(rest[::2], rest[1::2], strict=True))
     state = cluster_of(machine).read()
     if verb == "get":
-        print(json.dumps(_get(machine, state, path, options), separators=(",", ":")))
+        print(json.dumps(data_at(machine, state, path, options), separators=(",", ":")))
     elif path.endswith("/startall"):
         print(*start_all(machine, options["--vms"].split(","), force="--force" in options), sep="\n")
     elif path.endswith("/stopall"):
@@ -97,22 +97,6 @@ def start_all(machine: Machine, vmids: list[str] | None = None, *, force: bool =
     return failures
 
 
-def perl(machine: Machine, words: list[str]) -> int:
-    """Only a script that reads the paths in its arguments from the API."""
-    _, script, *paths = words
-    assert "PVE::API2->find_handler" in script, f"not simulated: {words}"
-    with cluster_of(machine).edit() as state:
-        pass  # This moves the files of guests that HA has moved since the last change.
-    for path in paths:
-        route, _, query = path.partition("?")
-        name, _, value = query.partition("=")
-        try:
-            print(path, json.dumps(_get(machine, state, route, {f"--{name}": value})))
-        except Refused as refusal:
-            print(path, refusal)
-    return 0
-
-
 def free(machine: Machine, words: list[str]) -> int:
     """`free -b`."""
     total, used = node_offer.memory(cluster_of(machine).read(), machine.read().hostname)
@@ -120,13 +104,9 @@ def free(machine: Machine, words: list[str]) -> int:
     return 0
 
 
-def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, str]) -> Any:
+def data_at(machine: Machine, state: ClusterState, path: str, options: dict[str, str]) -> Any:
+    """Return the reply of `pvesh get`. Raises `Refused`."""
     match path:
-        case "/cluster/resources":
-            return migration.storage_rows(state) + [
-                {"type": "node", "node": name, "status": "online" if node.online else "offline", "maxcpu": 8}
-                for name, node in state.nodes.items()
-            ]
         case backup_jobs.PATH:
             return backup_jobs.rows(cluster_of(machine).pve)
         case "/storage":
@@ -143,8 +123,6 @@ def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, st
             return [rule_row(order, rule) for order, rule in enumerate(state.ha_rules, 1)]
         case "/cluster/ha/groups":
             raise Refused("cannot index groups: ha groups have been migrated to rules")
-        case "/cluster/mapping/pci" | "/cluster/mapping/usb" | "/cluster/mapping/dir":
-            return [{"id": key, "map": [f"node={name}" for name in on]} for key, on in state.mappings.items()]
     if asked := re.fullmatch(r"/nodes/([^/]+)/storage", path):
         if asked[1] not in state.nodes:
             raise Refused(f"no such cluster node '{asked[1]}'")
@@ -265,6 +243,8 @@ def _change(machine: Machine, node: str, kind: str, words: list[str]) -> None:
             case "shutdown":
                 assert "--forceStop" not in rest, "provd never stops a guest hard"
                 assert not is_managed or rest, "HA stops a guest hard after a while"
+                if kind == "lxc" and guest.status == "stopped":
+                    raise Refused(f"CT {vmid} not running")
                 if not guest.shuts_down:
                     raise Refused("VM quit/powerdown failed - got timeout")
                 guest.status = "stopped"

@@ -11,7 +11,10 @@ from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import Account, ClusterState, Token
 from deploy.lab.runtime import true_time
 
-ROLES = {"PVEAuditor": ["Datastore.Audit", "Sys.Audit", "VM.Audit"]}
+ROLES = {
+    "PVEAuditor": ["Datastore.Audit", "Mapping.Audit", "Pool.Audit", "Sys.Audit", "VM.Audit"],
+    "NoAccess": [],
+}
 """The supported privileges of some roles."""
 
 

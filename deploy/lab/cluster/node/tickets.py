@@ -20,7 +20,9 @@ from deploy.lab.runtime import true_time
 ROOT = "root@pam"
 EVERYTHING = (
     "Datastore.Audit",
+    "Mapping.Audit",
     "Permissions.Modify",
+    "Pool.Audit",
     "Sys.Audit",
     "Sys.Console",
     "Sys.Modify",

@@ -1,7 +1,5 @@
 """Gives a new node the repository of the others, and names what is still different after its join."""
 
-from functools import partial
-
 import trio
 
 from provd.domain.activity import Event, Level
@@ -18,7 +16,7 @@ from provd.provisioning.preflight.address_conflicts import known_conflict
 from provd.provisioning.preflight.other_nodes import OtherNodesReader
 from provd.provisioning.rebuild.options import if_announced
 from provd.provisioning.rebuild.steps.clock import difference_from_cluster
-from provd.proxmox.read.node.settings import get_with_pvesh, read_node_settings
+from provd.proxmox.read.node.settings import read_own_settings
 from provd.store.guests import found_guests
 
 COMPARE_SECONDS = 180.0
@@ -61,7 +59,7 @@ async def _differences(context: Context) -> list[str]:
     if not (nodes := cluster.without_node(name).nodes):
         return []
     # The other nodes need a minute until they pass requests on to a new one.
-    own = await read_node_settings(partial(get_with_pvesh, context.run), name)
+    own = await read_own_settings(context.run, name)
     guests = await admin.guests(context.password, avoid=name)
     configs = await reader.guest_configs(name, guests, context.password)
     others = await reader.read(name, nodes, guests, configs, context.password)

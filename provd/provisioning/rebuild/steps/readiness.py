@@ -16,7 +16,7 @@ from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.proxmox.read.cluster import traffic
 from provd.proxmox.read.node.machine import describe_command, parse_machine
-from provd.proxmox.read.node.settings import get_with_pvesh
+from provd.proxmox.read.paths import BY_API, read_paths
 
 CHECK_SECONDS = 240.0
 """The time limit for each of the three subjects."""
@@ -31,6 +31,12 @@ _FIND_FIRST = (
     "Its disks may still hold data: import or mount what `zpool import`, `vgs` and `lsblk -f` show. "
     "Only if the node has never had it, create it there"
 )
+
+
+async def _get(context: Context, path: str) -> object:
+    """Return the current data of an API path of the cluster, or of the new node."""
+    api = await context.services.admin.api_reader(context.password) if path in BY_API else None
+    return (await read_paths(context.run, [path], api, context.node)).data(path)
 
 
 async def _own_storages(context: Context) -> Sequence[Storage]:
@@ -58,7 +64,7 @@ async def _disk(context: Context) -> list[str]:
 
 async def _networks(context: Context) -> list[str]:
     """Return a sentence for each network of the datacenter's options in which the node is not reachable."""
-    networks = await traffic.read_traffic_networks(partial(get_with_pvesh, context.run))
+    networks = await traffic.read_traffic_networks(partial(_get, context))
     addresses = await traffic.read_addresses(context.run) if networks else set()
     return [
         f"{context.node} has {problem}. Give it one address there: in Proxmox VE, select the node, then "
@@ -71,7 +77,7 @@ async def _networks(context: Context) -> list[str]:
 async def _storages(context: Context) -> list[str]:
     """Return a sentence for each storage that works on other nodes, but not on this one."""
     node = context.node
-    get = partial(get_with_pvesh, context.run)
+    get = partial(_get, context)
     for pause in (0, *MOUNT_SECONDS):
         await trio.sleep(pause)
         inactive = await traffic.read_inactive_storages(get, node)

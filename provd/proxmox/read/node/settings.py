@@ -1,6 +1,5 @@
 """Reads the repository, DNS server, time zone and bridges of a node from the API (pve-manager 8.4 to 9.2)."""
 
-import json
 from collections.abc import Awaitable, Callable, Collection
 from urllib.parse import quote
 
@@ -9,10 +8,10 @@ from attrs import frozen
 from provd.domain.provisioning.network import is_on_the_node
 from provd.domain.provisioning.node_settings import TEST_REPOSITORY, NodeSettings
 from provd.domain.provisioning.profile import Repositories
-from provd.proxmox.api.responses import parse, rows, unexpected, with_underscores
+from provd.proxmox.api.responses import parse, rows, with_underscores
 from provd.proxmox.read.guest_config import network_name
-from provd.proxmox.read.guests import Run, output_of
-from provd.proxmox.ssh.shell import shell
+from provd.proxmox.read.guests import Run
+from provd.proxmox.read.paths import read_paths
 
 Get = Callable[[str], Awaitable[object]]
 """Returns the data of an API path."""
@@ -76,12 +75,12 @@ class _Interface:
 
 async def read_node_settings(get: Get, node: str) -> NodeSettings:
     """Read the settings in which nodes should be alike. Raises `ClusterFailed`."""
-    base = f"/nodes/{quote(node, safe='')}"
-    sources = parse(_Sources, await get(path := f"{base}/apt/repositories"), path)
-    dns = parse(_Dns, await get(path := f"{base}/dns"), path)
-    time = parse(_Time, await get(path := f"{base}/time"), path)
-    path = f"{base}/network"
-    interfaces = [parse(_Interface, with_underscores(row), path) for row in rows(await get(path), path)]
+    of_sources, of_dns, of_time, of_network = _paths_of(node)
+    sources = parse(_Sources, await get(of_sources), of_sources)
+    dns = parse(_Dns, await get(of_dns), of_dns)
+    time = parse(_Time, await get(of_time), of_time)
+    listed = rows(await get(of_network), of_network)
+    interfaces = [parse(_Interface, with_underscores(row), of_network) for row in listed]
     bridges = frozenset(row.iface for row in interfaces if row.type in ("bridge", "OVSBridge"))
     components = {
         component
@@ -100,9 +99,12 @@ async def read_node_settings(get: Get, node: str) -> NodeSettings:
     )
 
 
-async def get_with_pvesh(run: Run, path: str) -> object:
-    """Return the data of an API path, as the node on which `run` runs has it. Raises `ClusterFailed`."""
-    try:
-        return json.loads(await output_of(run, shell('pvesh get "$1" --output-format json', path)))
-    except (ValueError, RecursionError) as exc:
-        raise unexpected(f"pvesh get {path}", "no JSON") from exc
+async def read_own_settings(run: Run, node: str) -> NodeSettings:
+    """Read the settings of `node` with one program, which `run` runs there. Raises `ClusterFailed`."""
+    return await read_node_settings((await read_paths(run, _paths_of(node), asked=node)).get, node)
+
+
+def _paths_of(node: str) -> list[str]:
+    return [
+        f"/nodes/{quote(node, safe='')}/{name}" for name in ("apt/repositories", "dns", "time", "network")
+    ]

@@ -9,7 +9,7 @@ import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from types import MappingProxyType
-from typing import Any, TypeVar
+from typing import Any
 
 from attrs import evolve, frozen
 
@@ -18,58 +18,25 @@ from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.api.client import HA_STATUS
-from provd.proxmox.api.responses import parse, parse_rows, unexpected, with_underscores
+from provd.proxmox.api.responses import parse, unexpected
 from provd.proxmox.read.cluster.survey_parse import ContentDirs, JobRow
 from provd.proxmox.read.guest_config import GuestConfig
-from provd.proxmox.read.guests import Run, output_of
+from provd.proxmox.read.paths import (
+    HA_RULES,
+    NO_SUCH_PATH,
+    REPLICATION,
+    RESOURCES,
+    STORAGES,
+    Answers,
+    ApiReader,
+)
 from provd.proxmox.read.placement.affinity import AffinityRow, StatusRow, affinities
 from provd.proxmox.read.placement.capacity import OpenNode, read_capacities
+from provd.proxmox.read.placement.preconditions import preconditions_path, read_with_preconditions
 from provd.proxmox.read.placement.refused_targets import refused_targets
-from provd.proxmox.ssh.shell import shell
 
-T = TypeVar("T")
-
-# pvesh needs over a second to load the API for each path. This loads it once.
-# A path can end in `?name=value`.
-GET_ALL = r"""
-use JSON; use PVE::API2; use PVE::RPCEnvironment;
-PVE::RPCEnvironment->setup_default_cli_env();
-for my $path (@ARGV) {
-    my ($route, %parameters) = split /[?=]/, $path, 3;
-    my ($class, $method) = PVE::API2->find_handler("GET", $route, \%parameters);
-    my $answer = eval { to_json(scalar $class->handle($method, \%parameters), {ascii => 1}) } // "$@";
-    $answer = "No 'get' handler defined for '$path'" if !$class || !$method;
-    print "$path ", $answer =~ tr/\n/ /r, "\n";
-}
-"""
-
-# It prints a line for each path and for each guest. The Perl modules are no stable interface, so pvesh takes
-# over if they fail.
-_ASK = r"""
-export LC_ALL=C
-get_all="$1" node="$2"
-shift 2
-perl -e "$get_all" "$@" || for path; do
-    printf '%s %s\n' "$path" "$(pvesh get "$path" --output-format json 2>&1 | tr '\n' ' ')"
-done
-cd "${PROVD_ROOT:-}/etc/pve/nodes/$node" || exit
-for file in qemu-server/*.conf lxc/*.conf; do
-    [ -e "$file" ] || continue
-    printf '%s ' "${file#*/}"
-    while read -r line || [ -n "$line" ]; do
-        case "$line" in "#"* | sshkeys:* | cipassword:*) ;; *) printf '%s\t' "$line" ;; esac
-    done <"$file"
-    echo
-done
-"""
-
-_RESOURCES = "/cluster/resources"
-_STORAGES = "/storage"
-_REPLICATION = "/cluster/replication"
-_HA_RULES = ("/cluster/ha/rules", "/cluster/ha/groups")
-"""A release may have only one of them."""
-NO_SUCH_PATH = "No 'get' handler defined"
-"""The words of pvesh."""
+CLUSTER_PATHS = (RESOURCES, STORAGES, HA_STATUS, REPLICATION, *HA_RULES)
+"""The paths that `parse_migrations` and `snippet_paths` need beside those of the guests."""
 
 _OWNER = re.compile(r":(?:(\d+)/|(?:vm|base|subvol|basevol)-(\d+)-)")
 _ONLY_LIVE = frozenset({"amd-sev", "intel-tdx", "virtiofs", "clipboard=vnc"})
@@ -139,48 +106,18 @@ class Preconditions:
     local_disks: tuple[LocalDiskRow, ...]
 
 
-class Answers:
-    """The output of a command like `migrations_command`, in which each line is a name and its reply.
-
-    The name is an API path or a guest's configuration file. `asked` names the source in error messages.
-    """
-
-    def __init__(self, output: str, asked: str) -> None:
-        self._lines = dict(line.partition(" ")[::2] for line in output.split("\n"))
-        self.asked = asked
-
-    def text(self, name: str) -> str:
-        """Return the reply for an API path or a file name, or an empty string if there is none."""
-        return self._lines.get(name, "").strip(" ")
-
-    def is_unsupported(self, path: str) -> bool:
-        """Whether the node replied that its release does not have this API path."""
-        return NO_SUCH_PATH in self.text(path)
-
-    def table(self, shape: type[T], path: str) -> list[T]:
-        """Parse the JSON reply for `path` as a list of `shape`. Raises `ClusterFailed`."""
-        try:
-            data = json.loads(self.text(path), object_hook=with_underscores)
-        except ValueError as exc:
-            raise unexpected(self.asked, f"no JSON for {path}: {one_line(self.text(path))}") from exc
-        return parse_rows(shape, data, self.asked + path)
-
-
-async def query_cluster(run: Run, paths: Iterable[str]) -> Answers:
-    """Read the cluster's resources, storages, HA and replication, and these API paths, in one command."""
-    return Answers(await output_of(run, migrations_command("", (), paths)), "the cluster")
-
-
-async def read_migrations(open_node: OpenNode, node: str, guests: Sequence[Guest]) -> Migrations:
-    """Read over SSH how these guests of `node` can migrate, and what the nodes that are not offline offer.
+async def read_migrations(
+    open_node: OpenNode, node: str, guests: Sequence[Guest], api: ApiReader | None = None
+) -> Migrations:
+    """Read how these guests of `node` can migrate, and what the nodes that are not offline offer.
 
     Raises `ClusterFailed` and `SshFailed`.
     """
     async with open_node(node) as session:
-        answers = Answers(await output_of(session.run, migrations_command(node, guests)), node)
-    found = parse_migrations(answers, guests)
+        answers, stored = await read_with_preconditions(session.run, node, guests, CLUSTER_PATHS, api)
+    found = parse_migrations(answers, guests, {guest.vmid: guest.config for guest in stored})
     snippets = snippet_paths(answers, (name for move in found.each for name in move.needs.snippets))
-    resources = answers.table(ResourceRow, _RESOURCES)
+    resources = answers.table(ResourceRow, RESOURCES)
     nodes = [row.node for row in resources if row.type == "node" and row.status != "offline"]
     paths = {path for move in found.each for path in move.needs.paths}
     capacities = await read_capacities(open_node, nodes, snippets, paths)
@@ -193,7 +130,7 @@ def snippet_paths(answers: Answers, names: Iterable[str]) -> Mapping[str, str]:
 
     Those on unknown storages are left out.
     """
-    folders = {row.storage: row.snippets for row in answers.table(PathRow, _STORAGES)}
+    folders = {row.storage: row.snippets for row in answers.table(PathRow, STORAGES)}
     parts = {name: name.partition(":snippets/") for name in names}
     return {name: f"{folders[key]}/{file}" for name, (key, _, file) in parts.items() if key in folders}
 
@@ -207,33 +144,25 @@ def _without_unused_paths(move: Migration, home: Capacity | NoAnswer | None) -> 
     return evolve(move, needs=evolve(move.needs, paths=move.needs.paths - unused))
 
 
-def migrations_command(node: str, guests: Sequence[Guest], more: Iterable[str] = ()) -> str:
-    """Return the command that asks `node` how its guests can move, and for `more` paths of the API."""
-    preconditions = [*map(_preconditions_path, guests), *more]
-    return shell(
-        _ASK, GET_ALL, node, _RESOURCES, _STORAGES, HA_STATUS, _REPLICATION, *_HA_RULES, *preconditions
-    )
+def parse_migrations(
+    answers: Answers, guests: Sequence[Guest] = (), configs: Mapping[int, GuestConfig] = MappingProxyType({})
+) -> Migrations:
+    """Work out how each guest can move, the free storage space, and the HA rules. Raises `ClusterFailed`.
 
-
-def _preconditions_path(guest: Guest) -> str:
-    """Return the API path that tells whether and where the guest can migrate."""
-    return f"/nodes/{guest.node}/{guest.kind}/{guest.vmid}/migrate"
-
-
-def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
-    """Parse the output of `migrations_command`: how each guest can move, free storage space, and HA rules.
-
-    Raises `ClusterFailed`.
+    A guest that is not in `configs` has left its node.
     """
-    resources = answers.table(ResourceRow, _RESOURCES)
+    resources = answers.table(ResourceRow, RESOURCES)
     storages = [row for row in resources if row.type == "storage"]
     used = {row.vmid: max(row.mem, row.memhost) for row in resources}
-    offered = [path for path in _HA_RULES if answers.text(path).startswith("[")]
-    rules = [rule for path in offered or _HA_RULES for rule in answers.table(AffinityRow, path)]
-    jobs = [row.job(answers.asked) for row in answers.table(JobRow, _REPLICATION)]
+    offered = [path for path in HA_RULES if answers.text(path).startswith("[")]
+    rules = [rule for path in offered or HA_RULES for rule in answers.table(AffinityRow, path)]
+    jobs = [row.job(answers.asked) for row in answers.table(JobRow, REPLICATION)]
     try:
         services = affinities(answers.table(StatusRow, HA_STATUS), rules)
-        moves = (_migration(guest, answers, storages, used.get(guest.vmid, 0), jobs) for guest in guests)
+        moves = (
+            _migration(guest, configs.get(guest.vmid), answers, storages, used.get(guest.vmid, 0), jobs)
+            for guest in guests
+        )
         return Migrations(
             each=[_with_refusals(move, answers, services.get(move.guest.vmid, Affinity())) for move in moves],
             room={(row.node, row.storage): max(row.maxdisk - row.disk, 0) for row in storages},
@@ -245,16 +174,20 @@ def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
 
 
 def _migration(
-    guest: Guest, answers: Answers, storages: Sequence[ResourceRow], used: int, jobs: Sequence[ReplicationJob]
+    guest: Guest,
+    config: GuestConfig | None,
+    answers: Answers,
+    storages: Sequence[ResourceRow],
+    used: int,
+    jobs: Sequence[ReplicationJob],
 ) -> Migration:
     """Work out how one guest can migrate and what it needs on the target, or what prevents it.
 
     `used` is the memory that it uses, in bytes.
     """
-    config = GuestConfig.parse(answers.text(f"{guest.vmid}.conf"))
-    answer = answers.text(_preconditions_path(guest))
+    answer = answers.text(preconditions_path(guest))
     nowhere = Migration(guest=guest, nodes=frozenset())
-    if not config.settings:
+    if config is None or not config.settings:
         return evolve(nowhere, obstacle="it is gone", under_way=True)
     if lock := config.settings.get("lock"):
         return evolve(nowhere, obstacle=f"it is locked ({lock})", lock=lock, under_way=lock == "migrate")
@@ -318,7 +251,7 @@ def _machine(
 
 def _with_refusals(move: Migration, answers: Answers, rules: Affinity) -> Migration:
     """Add the targets that Proxmox VE refuses to a migration, or its error if it could not check them."""
-    answer = answers.text(_preconditions_path(move.guest))
+    answer = answers.text(preconditions_path(move.guest))
     if not answer.startswith("{"):
         return move if move.obstacle or NO_SUCH_PATH in answer else evolve(move, obstacle=one_line(answer))
     refused = refused_targets(json.loads(answer), rules)

@@ -8,16 +8,14 @@ from attrs import field, frozen
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.migration import NO_GUESTS, Migrations
 from provd.proxmox.read.guests import MAY_USE, Run, output_of
+from provd.proxmox.read.paths import MAPPINGS, RESOURCES, Answers, ApiReader, read_paths
 from provd.proxmox.read.placement.migrations import (
-    Answers,
+    CLUSTER_PATHS,
     ResourceRow,
     parse_migrations,
-    query_cluster,
     snippet_paths,
 )
 from provd.proxmox.ssh.shell import shell
-
-_MAPPINGS = {kind: f"/cluster/mapping/{kind}" for kind in ("pci", "usb", "dir")}
 
 # Unlike the path `status`, this one activates no other storage.
 _ROOM = f"""{MAY_USE}\
@@ -63,12 +61,12 @@ class Space:
     total: int = 0
 
 
-async def read_offers(run: Run, snippets: Collection[str]) -> Offers:
+async def read_offers(run: Run, snippets: Collection[str], api: ApiReader | None = None) -> Offers:
     """Read what the nodes offer to guests. Any node can tell, also without quorum. Raises `ClusterFailed`."""
-    answers = await query_cluster(run, _MAPPINGS.values())
+    answers = await read_paths(run, [*CLUSTER_PATHS, *MAPPINGS.values()], api)
     mappings = set[tuple[str, str]]()
     unread = {}
-    for kind, path in _MAPPINGS.items():
+    for kind, path in MAPPINGS.items():
         try:
             for row in answers.table(_MappingRow, path):
                 nodes = re.findall(r"(?:^|,)node=([^,]+)", ",".join(row.map))
@@ -76,9 +74,9 @@ async def read_offers(run: Run, snippets: Collection[str]) -> Offers:
         except ClusterFailed as exc:
             if not answers.is_unsupported(path):  # Directories can only be mapped since Proxmox VE 8.4.
                 unread[f"the {kind} mappings"] = str(exc)
-    resources = answers.table(ResourceRow, "/cluster/resources")
+    resources = answers.table(ResourceRow, RESOURCES)
     return Offers(
-        migrations=parse_migrations(answers, ()),
+        migrations=parse_migrations(answers),
         cores={row.node: int(row.maxcpu) for row in resources if row.type == "node" and row.maxcpu},
         mappings=frozenset(mappings),
         snippets=snippet_paths(answers, snippets),
@@ -96,7 +94,7 @@ async def read_space(run: Run, storage: str) -> Space:
 
     The cluster's own list lacks it while another storage keeps pvestatd waiting.
     """
-    for row in Answers(await output_of(run, shell(_ROOM, storage)), "the node").table(Space, "storage"):
+    for row in Answers.parse(await output_of(run, shell(_ROOM, storage)), "the node").table(Space, "storage"):
         if row.active:
             return row
     raise Inactive(f"{storage} is not active")

@@ -15,7 +15,7 @@ from provd.system.ssh.ssh_client import Completed
 
 @define
 class Node:
-    """Answers `pvesh`. Its storage becomes active after `seconds`, and it cannot describe its disks."""
+    """Answers for API paths. Its storage becomes active after `seconds`, and it cannot describe its disks."""
 
     seconds: float
     storage: dict
@@ -34,7 +34,9 @@ class Node:
             ],
         }
         return Completed(
-            0, next((json.dumps(data) for path, data in answers.items() if path in command), ""), ""
+            0,
+            next((f"{path} {json.dumps(data)}" for path, data in answers.items() if path in command), ""),
+            "",
         )
 
 
@@ -55,6 +57,7 @@ async def test_it_waits_only_for_a_mount_that_works_elsewhere(
     node = Node(seconds, {"storage": "nas", "type": "nfs", "shared": 1, "enabled": 1} | row, elsewhere)
     context = await context_on(parts, node)
     context.services.access.joins = lambda _: True
+    context.services.admin.api_reader.return_value = None
     context.services.admin.storages.return_value = [Storage(id="nas", kind="nfs")]
     context.services.admin.cluster.return_value.nodes = [SimpleNamespace(name=f"pve{n}") for n in (1, 2)]
     monkeypatch.setattr(readiness, "trio", SimpleNamespace(**vars(trio) | {"sleep": node.sleep}))

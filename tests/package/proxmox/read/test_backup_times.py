@@ -105,6 +105,15 @@ async def test_without_a_header_any_time_zone_is_possible(nas, content):
     assert renamed.time_range.earliest == ANY_TIME
 
 
+@pytest.mark.parametrize("options", ["", "\tcontent-dirs iso=a,backup=dump\n"])
+async def test_a_file_in_its_usual_place_needs_no_library_of_proxmox(nas, options):
+    nas.add(f"{NAME}.vma", vma(BEGUN))
+    nas.node.put("etc/pve/storage.cfg", f"dir: nas2\n\tpath /other\n\nnfs: nas\n{options}\tpath /\n")
+    nas.node.put("usr/share/perl5/PVE/Storage.pm", "die;")
+    [found] = await nas.backups()
+    assert (found.at, found.time_range) == (moment(BEGUN), None)
+
+
 async def test_a_failed_reading_leaves_the_backup_with_a_doubt(nas):
     nas.add(f"{NAME}.vma", vma(BEGUN))
     nas.node.put("usr/share/perl5/PVE/Storage.pm", "die;")

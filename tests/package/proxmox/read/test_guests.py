@@ -101,6 +101,28 @@ async def test_guests_are_found_on_the_node_and_by_their_ids(node):
     ]
 
 
+async def test_snapshots_add_only_their_new_volumes_to_the_reply(node):
+    disk = "scsi0: local-zfs:vm-100-disk-0,size=8G\n"
+    settings = f"name: dns\nnet0: virtio=02:00:00:00:00:01,bridge=vmbr0\n{disk}"
+    snapshots = "".join(f"\n[s{number}]\n#{'a note ' * 100}\n{settings}" for number in range(30))
+    last = f"\n[last]\n{disk}scsi1: nas:100/vm-100-disk-1.qcow2\nvmstate: local-zfs:vm-100-state-last\n"
+    node.put("etc/pve/nodes/pve1/qemu-server/100.conf", settings + snapshots + last)
+    node.put("etc/pve/nodes/pve1/qemu-server/102.conf", f"{settings}\n[PENDING]\nscsi2: nas:pending\n")
+    sizes = []
+
+    async def run(command):
+        sizes.append(len((done := await node.run(command)).stdout))
+        return done
+
+    many, pending = await guests.read_guests(run, "pve1")
+    assert (many.config.has_snapshots, pending.config.has_snapshots) == (True, False)
+    assert [
+        [volume.name for section in guest.config.sections for volume in section.volumes()]
+        for guest in (many, pending)
+    ] == [["nas:100/vm-100-disk-1.qcow2"], ["nas:pending"]]
+    assert sizes[0] < 500
+
+
 async def test_a_storage_that_cannot_be_listed_is_not_empty(node):
     node.program("pvesh", "echo \"storage 'nas' is not online\" >&2; exit 255")
     with pytest.raises(ClusterFailed, match="not online"):
@@ -123,7 +145,7 @@ async def test_a_replica_is_as_old_as_its_last_snapshot(node):
 async def test_a_guest_that_migrates_during_the_reading_is_found_on_its_new_node(node, moved):
     node.put("etc/pve/nodes/pve3/lxc/102.conf", CONTAINER)
     node.put("etc/pve/nodes/pve1/lxc/.keep", "")
-    node.program("cksum", f"[ ! -e {moved} ] || mv {moved} pve1/lxc/\necho 1 2")
+    node.program("cksum", f'[ ! -e {moved} ] || mv {moved} pve1/lxc/\n/usr/bin/cksum "$@"')
     found = await guests.read_guests(node.run, "", [101, 102])
     assert {guest.vmid: guest.node for guest in found} == {101: "pve3", 102: "pve3", int(moved[9:12]): "pve1"}
     assert {recovery.name for recovery in found} == {"files"}

@@ -14,6 +14,7 @@ from provd.proxmox.read.cluster import survey_parse as survey
 from provd.proxmox.read.cluster.fencing import Fencing, read_fencing
 from provd.proxmox.read.node.nics import read_nics
 from provd.proxmox.read.node.versions import read_versions
+from provd.proxmox.read.paths import Answers
 from provd.proxmox.read.placement import affinity, migrations
 from provd.system.ssh.ssh_client import Completed
 
@@ -28,7 +29,7 @@ def cluster_node(*rows):
 
 
 def table(shape):
-    return lambda rows, asked: migrations.Answers(f"/x {json.dumps(rows)}", asked).table(shape, "/x")
+    return lambda rows, asked: Answers.parse(f"/x {json.dumps(rows)}", asked).table(shape, "/x")
 
 
 def body(**document):

@@ -56,6 +56,7 @@ class ScriptedCluster:
             for path in ("var/lib/vz/file", "mnt/data/file", "srv/file", "etc/pve/nodes/file"):
                 node.put(path, "")
         admin = SimpleNamespace(open_node=self._open, paused_replication={}, future_dates=FutureDates())
+        admin.api_reader_among = lambda _: None
         connection = SimpleNamespace(survey=self._survey)
         self.own_guest = connection.own_guest = OwnGuest(lambda: {"bc:24:11:00:00:99"})
         old_system = SimpleNamespace(admin=admin, connection=connection, store=store)

@@ -153,7 +153,7 @@ async def test_limits_the_output(sshd: Sshd) -> None:
     """The command fails with an error that does not show its arguments. The session can still be used."""
     async with sshd.connect() as session:
         for stream in ("1", "2"):
-            with pytest.raises(SshFailed, match="yes printed more than 1 MiB") as caught:
+            with pytest.raises(SshFailed, match="yes printed more than 16 MiB") as caught:
                 await session.run(f"yes secret >&{stream}")
             assert "secret" not in str(caught.value)
         assert (await session.run("echo still here")).stdout == "still here\n"

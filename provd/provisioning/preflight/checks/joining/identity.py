@@ -130,6 +130,13 @@ def address_in_use(facts: RebuildFacts) -> Check | None:
             f"provd could not look whether another machine has {listed(unseen)}.",
             advice="Make sure that no machine has it, and that the DHCP server does not hand it out.",
         )
+    if facts.new_addresses and (guests := facts.new_node.guests) is not None and guests.unread:
+        return warning(
+            "address in use",
+            f"provd could not read the configuration of {listed(guests.unread)}, which may have "
+            f"{listed([str(address) for address in facts.new_addresses])}.",
+            advice="Check again when all nodes answer, or compare the addresses in Proxmox VE.",
+        )
     return None
 
 

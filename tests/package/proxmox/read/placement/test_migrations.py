@@ -12,9 +12,12 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations, Needs
+from provd.proxmox.read.guest_config import GuestConfig
+from provd.proxmox.read.paths import Answers, paths_command
 from provd.proxmox.read.placement.affinity import AffinityRow, StatusRow, affinities
 from provd.proxmox.read.placement.capacity import RESERVE, parse_capacity
-from provd.proxmox.read.placement.migrations import Answers, migrations_command, parse_migrations
+from provd.proxmox.read.placement.migrations import CLUSTER_PATHS, parse_migrations
+from provd.proxmox.read.placement.preconditions import preconditions_path
 
 GB = 1 << 30
 SPACE = {"type": "storage", "status": "available", "maxdisk": 100 * GB, "disk": 60 * GB}
@@ -47,9 +50,8 @@ def parsed(
 /cluster/ha/rules {json.dumps(rules)}
 /cluster/ha/groups {json.dumps(groups)}
 /nodes/pve3/{kind}/101/migrate {answer}
-101.conf {config}
 """
-    return parse_migrations(Answers(output, "pve3"), [guest])
+    return parse_migrations(Answers.parse(output, "pve3"), [guest], {101: GuestConfig.parse(config)})
 
 
 def migration(answer: str, kind: str = "qemu") -> Migration:
@@ -201,21 +203,18 @@ def test_pvesh_answers_if_the_perl_modules_fail(tmp_path):
     for name, script in {"perl": "exit 2", "pvesh": pvesh}.items():
         (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
         (tmp_path / name).chmod(0o755)
-    config = tmp_path / "etc/pve/nodes/pve3/qemu-server/101.conf"
-    config.parent.mkdir(parents=True)
-    config.write_text("cipassword: secret\ncpu: host")
     guests = [Guest(vmid=101, kind="qemu", node="pve3", name="", status="running")]
-    env = {"PATH": f"{tmp_path}:/usr/bin:/bin", "PROVD_ROOT": str(tmp_path)}
-    output = subprocess.check_output(["sh", "-c", migrations_command("pve3", guests)], env=env, text=True)
-    [found] = parse_migrations(Answers(output, "pve3"), guests).each
+    env = {"PATH": f"{tmp_path}:/usr/bin:/bin"}
+    command = paths_command([*CLUSTER_PATHS, *map(preconditions_path, guests)])
+    answers = Answers.parse(subprocess.check_output(["sh", "-c", command], env=env, text=True), "pve3")
+    [found] = parse_migrations(answers, guests, {101: GuestConfig.parse("cpu: host")}).each
     assert found.nodes == {"pve1", "pve2"}
     assert found.needs.cpu_type == "host"
-    assert "secret" not in output
 
 
 def test_a_strange_answer() -> None:
     with pytest.raises(ClusterFailed, match="pve3"):
-        parse_migrations(Answers("sh: pvesh: not found", "pve3"), [])
+        parse_migrations(Answers.parse("sh: pvesh: not found", "pve3"), [])
 
 
 def test_a_replicated_guest_moves_live_to_its_replica_and_needs_no_space_there():
