@@ -18,7 +18,7 @@ SUBJECTS = (
     (r"/rebuild|/rehearse|/renewal|/move|/install", "the cluster, and the machine's disks and guests"),
     (r"/update|/restart|/maintenance", "the nodes' packages and guests"),
     (r"/doctor", "the network, the cluster and the inventory"),
-    (r"/api/cluster", "the cluster"),
+    (r"/api/cluster$", "the cluster"),
 )
 """What provd reads for a request, by a part of its path. The first match counts."""
 

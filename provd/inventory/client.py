@@ -26,6 +26,8 @@ from provd.system.http.http_client import (
 )
 from provd.system.http.reply_limit import ReplyTooLarge
 
+LISTING_MARKS = 1_000_000
+"""The limit of `parse_json` for a search, which may return each entry. One of NetBox has about 600."""
 RETRIED = frozenset({408, 429})
 """Client errors that a retry can solve (RFC 9110 §15.5.9, RFC 6585 §4)."""
 MOVED = frozenset({301, 307, 308})
@@ -96,7 +98,7 @@ class InventoryClient:
             raise self.error(response)
         wanted = {name: fill_json(value, values) for name, value in find.match.items()}
         try:
-            document = parse_json(response.content)
+            document = parse_json(response.content, max_marks=LISTING_MARKS)
             if document == {}:
                 return Found((), blank_reply="{}")
             entries = entries_in(find, document, response.headers)

@@ -29,6 +29,7 @@ from provd.baremetal.images import iso
 from provd.baremetal.images.disk import age, locked, open_source, require_free_space, sync
 from provd.baremetal.images.drivers import (
     DRIVERS,
+    KERNEL_HEADER,
     NO_DRIVERS,
     kernel_version,
     why_no_drivers,
@@ -178,7 +179,8 @@ class ImageFiles:
         draft = directory / f".{DRIVERS}"
         try:
             with source.open("rb") as image, draft.open("wb") as target:
-                kernel = (directory / KERNEL).read_bytes()
+                with (directory / KERNEL).open("rb") as whole:
+                    kernel = whole.read(KERNEL_HEADER)
                 if not write_drivers(image, IsoVolume(image), kernel, target, check):
                     raise BadImage(
                         "the ISO has no package with the drivers of its kernel"

@@ -50,7 +50,9 @@ def read_package(package: bytes, path: str) -> bytes:
     """
     start, end = find_data_archive(BytesIO(package), 0, len(package))
     with tarfile.open(fileobj=BytesIO(package[start:end])) as files:
-        return read_member(files, files.getmember(path))
+        if not (content := read_member(files, files.getmember(path))):
+            raise KeyError(path)
+        return content
 
 
 def read_member(files: tarfile.TarFile, member: tarfile.TarInfo) -> bytes:

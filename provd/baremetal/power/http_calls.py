@@ -1,13 +1,15 @@
 """The power driver that calls the HTTP APIs of smart plugs and home automation servers."""
 
+from collections.abc import Awaitable, Callable
+from functools import partial
 from http import HTTPStatus
 
 import trio
 from attrs import define, field
 
-from provd.baremetal.power.pinned_client import open_pinned, request_with_digest
+from provd.baremetal.power.pinned_client import open_pinned, origin_of, request_with_digest
 from provd.baremetal.power.steps import StepDriver
-from provd.domain.baremetal.power import HttpCalls, PowerFailed, PowerState
+from provd.domain.baremetal.power import HttpCalls, PowerFailed, PowerState, ReplyLost
 from provd.domain.text.secrets import Secret
 from provd.store.database import Store
 from provd.system.http.http_client import AsyncClient, DigestAuth, Response
@@ -23,7 +25,7 @@ class HttpDriver(StepDriver):
     store: Store
     _digest: DigestAuth | None = field(init=False, default=None)
     """It keeps the nonce for the next request, because a plug has only a few."""
-    _uses_basic: bool = field(init=False, default=False)
+    _knows_login: bool = field(init=False, default=False)
 
     async def state(self) -> PowerState:
         """Request the configured `state` URL, and derive the power state from the texts `is_on` and `is_off`.
@@ -49,42 +51,54 @@ class HttpDriver(StepDriver):
         The response body is not part of messages: anything can be behind this URL.
         """
         async with open_pinned(self.store, url) as client:
-            response = await self._send(client, method, url, body)
-            for pause in BUSY_PAUSES:
-                if response.status_code == HTTPStatus.TOO_MANY_REQUESTS:
-                    await trio.sleep(pause)
-                    response = await self._send(client, method, url, body)
+            await self._ask_for_login(client, url)
+            response = await _while_busy(partial(self._send, client, method, url, body))
         if not response.is_success:
-            status = f"{response.status_code} {response.reason_phrase}"
-            raise PowerFailed(f"{self.settings.name} answered {status}")
+            kind = ReplyLost if response.is_server_error else PowerFailed
+            raise kind(f"{self.settings.name} answered {response.status_code} {response.reason_phrase}")
         return response
 
-    async def _send(self, client: AsyncClient, method: str, url: str, body: str | None) -> Response:
-        """Send the request once with the configured login.
+    async def _ask_for_login(self, client: AsyncClient, url: str) -> None:
+        """Find out whether the device wants Digest authentication, because Basic reveals the password.
 
-        Basic authentication reveals the password, so it follows a request that shows no wish for Digest.
+        Only `state` is asked without a login. An order must not be, because it must not be sent twice.
         """
+        state = self.settings.state
+        if self._knows_login or self.settings.username is None or state is None:
+            return
+        if origin_of(state) == origin_of(url):
+            digest = DigestAuth(self.settings.username, self.password.reveal())
+            response = await _while_busy(partial(request_with_digest, client, "GET", state, digest))
+            self._digest = digest if "Authorization" in response.request.headers else None
+            self._knows_login = True
+
+    async def _send(self, client: AsyncClient, method: str, url: str, body: str | None) -> Response:
+        """Send the request with the configured login."""
         headers = {"Content-Type": "application/json"} if body is not None else {}
         if self.settings.username is None:
             if self.password:
                 headers["Authorization"] = f"Bearer {self.password.reveal()}"
             return await client.request(method, url, content=body, headers=headers)
         login = (self.settings.username, self.password.reveal())
-        if not self._uses_basic:
-            self._digest = self._digest or DigestAuth(*login)
-            response = await request_with_digest(
-                client, method, url, self._digest, content=body, headers=headers
-            )
-            if "Authorization" in response.request.headers or not self._lacks_login(response, url):
+        if self._digest is None:
+            response = await client.request(method, url, content=body, headers=headers, auth=login)
+            if not _asks_for_digest(response):
                 return response
-            self._uses_basic = True
-        return await client.request(method, url, content=body, headers=headers, auth=login)
+            self._digest = DigestAuth(*login)
+        return await request_with_digest(client, method, url, self._digest, content=body, headers=headers)
 
-    def _lacks_login(self, response: Response, url: str) -> bool:
-        """Whether a request without a login has to be repeated with one.
 
-        An order that was carried out must not be. But a web page can be a form for the login.
-        """
-        if response.is_success:
-            return url == self.settings.state or "html" in response.headers.get("Content-Type", "")
-        return response.status_code != HTTPStatus.TOO_MANY_REQUESTS
+async def _while_busy(send: Callable[[], Awaitable[Response]]) -> Response:
+    """Send a request, and repeat it a few times after the status 429."""
+    response = await send()
+    for pause in BUSY_PAUSES:
+        if response.status_code == HTTPStatus.TOO_MANY_REQUESTS:
+            await trio.sleep(pause)
+            response = await send()
+    return response
+
+
+def _asks_for_digest(response: Response) -> bool:
+    """Whether the response is a 401 that offers Digest authentication."""
+    challenges = response.headers.get_list("WWW-Authenticate")
+    return response.status_code == 401 and any(value.lower().startswith("digest ") for value in challenges)

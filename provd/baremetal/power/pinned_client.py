@@ -5,10 +5,11 @@ from contextlib import asynccontextmanager
 from typing import Any
 from urllib.parse import urlsplit
 
-from provd.domain.baremetal.power import PowerFailed
+from provd.domain.baremetal.power import PowerFailed, ReplyLost
 from provd.store.baremetal import power
 from provd.store.database import Store, now
 from provd.system.http.http_client import (
+    NOT_SENT,
     AsyncClient,
     DigestAuth,
     HTTPError,
@@ -42,7 +43,8 @@ async def open_pinned(store: Store, url: str) -> AsyncIterator[AsyncClient]:
     except (HTTPError, InvalidURL) as exc:
         changed = find_mismatch(exc) is not None
         advice = ". If you changed it, run `provd host trust-bmc` for this host" if changed else ""
-        raise PowerFailed(f"{origin} does not answer: {describe_failure(exc)}{advice}") from exc
+        kind = PowerFailed if isinstance(exc, (*NOT_SENT, InvalidURL)) else ReplyLost
+        raise kind(f"{origin} does not answer: {describe_failure(exc)}{advice}") from exc
 
 
 async def request_with_digest(

@@ -1,6 +1,7 @@
 """Drivers whose steps the operator has set: a URL or a command for `on`, `off` and so on."""
 
 from abc import ABC, abstractmethod
+from contextlib import suppress
 from typing import Any
 
 import trio
@@ -14,42 +15,68 @@ from provd.domain.baremetal.power import (
     NotSupported,
     PowerFailed,
     PowerState,
+    ReplyLost,
 )
 
-PAUSE_SECONDS = 10.0
-"""The pause between off and on at an outlet: power supplies hold some charge."""
+PAUSE_SECONDS = 7.0
+"""The pause between off and on at an outlet, beside the first of `ON_PAUSES`: power supplies hold charge."""
+ON_PAUSES = (3.0, 2.0, 5.0, 10.0)
+"""The seconds before each attempt to switch the machine on again."""
 ON_SECONDS = 60.0
-"""How long a reset tries to switch the machine on again."""
-ON_PAUSES = (2.0, 5.0, 10.0)
 
 
 async def power_cycle(driver: Driver, settings: DriverSettings) -> None:
     """Reset a machine in steps: off, a pause, then on. Raises `PowerFailed`.
 
-    It also switches on after a failure or a cancellation, because only the reply to `off` may be lost.
+    It also switches on after a failure or a cancellation, unless `off` was refused: `on` may press a button.
     """
+    doubt = None
+    is_refused = False
     try:
-        await driver.off()
         try:
-            if settings.reports_state:
-                await wait_for_state(driver, settings.name, PowerState.OFF)
-        finally:
-            await trio.sleep(PAUSE_SECONDS)
-    finally:
-        await _switch_on_again(driver)
-
-
-async def _switch_on_again(driver: Driver) -> None:
-    """Switch the machine on, in several attempts that no cancellation ends. Raises `PowerFailed`."""
-    failure = f"no answer within {ON_SECONDS:.0f} s"
-    with trio.move_on_after(ON_SECONDS, shield=True):
-        for pause in (0, *ON_PAUSES):
-            await trio.sleep(pause)
+            await driver.off()
+        except PowerFailed as exc:
+            is_refused = not isinstance(exc, ReplyLost)
+            if is_refused and await _state(driver, settings) is not PowerState.OFF:
+                raise
+            doubt, is_refused = exc, False
+        if settings.reports_state:
             try:
-                return await driver.on()
+                await wait_for_state(driver, settings.name, PowerState.OFF)
+                doubt = None
             except PowerFailed as exc:
-                failure = str(exc)
-    raise PowerFailed(f"{failure}. The reset may have left the machine off: switch it on")
+                doubt = exc
+        await trio.sleep(PAUSE_SECONDS)
+    finally:
+        if not is_refused:
+            await _switch_on_again(driver, settings)
+    if doubt is not None:
+        raise doubt
+
+
+async def _switch_on_again(driver: Driver, settings: DriverSettings) -> None:
+    """Switch the machine on, which no cancellation ends. It repeats only an order that has had no effect."""
+    failure: PowerFailed | None = None
+    with trio.move_on_after(ON_SECONDS, shield=True):
+        for pause in ON_PAUSES:
+            await trio.sleep(pause)
+            state = await _state(driver, settings) if failure is not None else PowerState.OFF
+            if state is PowerState.ON:
+                return None
+            if state is PowerState.OFF or not isinstance(failure, ReplyLost):
+                try:
+                    return await driver.on()
+                except PowerFailed as exc:
+                    failure = exc
+    cause = failure or f"{settings.name} does not answer"
+    raise PowerFailed(f"{cause}. The reset may have left the machine off: switch it on")
+
+
+async def _state(driver: Driver, settings: DriverSettings) -> PowerState:
+    with suppress(PowerFailed):
+        if settings.reports_state:
+            return await driver.state()
+    return PowerState.UNKNOWN
 
 
 class StepDriver(ABC):

@@ -202,9 +202,13 @@ class NetworkStart:
                 if await self.power.state(host, driver) is PowerState.OFF:
                     continue
                 is_locked = await self._prepare_network_boot(host, driver)
-                await self._send(host, driver, PowerAction.RESET, is_locked=is_locked)
             except PowerFailed:
                 continue  # it was tried before, and the log says why it failed
+            try:
+                await self._send(host, driver, PowerAction.RESET, is_locked=is_locked)
+            except PowerFailed as exc:
+                await self.power.note(host, f"the reset may have failed: {exc}", Level.WARNING)
+                continue
             message = f"the machine stopped while booting, and was reset once through {driver.name}"
             await self.power.note(host, message, Level.WARNING, Event.HOST_RESET_AFTER_HANG)
             return

@@ -264,8 +264,10 @@ class Recovery:
         path = f"{self.path}/rescue"
         accepts = self._accepts_missing
         body = self._rescue_request
-        plan = answer["rescue"]
-        assert plan is not None, "it was asked for"
+        # The node may have died during the check.
+        plan = (
+            answer["rescue"] or rescue.plan_rescue(self.client, path, body, asks=self.asks or self.dry_run)[0]
+        )
         asked = rescue.assumed_in(plan, body)
         has_work = bool(rescue.with_verdict(plan, "comes", "needs_consent") or plan["needs_lower_votes"])
         if plan["verdict"] == "blocked" and (self.asks or self.onto or not has_work):

@@ -56,8 +56,13 @@ async def read_recoveries(
     Raises `ClusterFailed`.
     """
     guests, reader = await RecoveryReader.open(run_on, view, node, others, dead=dead, api=api)
-    whole = [all(disk.is_found for disk in disks) for disks in await each(reader.disks, guests)]
-    await read_ahead(reader, [guest for guest, is_whole in zip(guests, whole, strict=True) if not is_whole])
+    settled = {vmid for vmid, guest in backed_up_guests.items() if guest.backup}
+    settled |= {
+        guest.vmid for guest in view.guests if guest.status == "running" and guest.node in view.online
+    }
+    unsettled = [guest for guest in guests if guest.vmid not in settled]
+    disks = zip(unsettled, await each(reader.disks, unsettled), strict=True)
+    await read_ahead(reader, [guest for guest, own in disks if not all(disk.is_found for disk in own)])
 
     async def recovery(guest: StoredGuest) -> GuestRecovery:
         """Return the guest's recovery option. Another backup only counts if its final backup is of no use."""

@@ -24,7 +24,7 @@ from provd.domain.text.wording import duration
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands import leave
 from provd.proxmox.context import OperationContext
-from provd.proxmox.read.placement.preconditions import reusing_preconditions
+from provd.proxmox.read.placement.preconditions import afresh_if_refused, reusing_preconditions
 from provd.store import hosts
 from provd.store.database import Db
 from provd.store.guests import guests_away
@@ -88,11 +88,15 @@ class GuestMigration:
                 await remember(guest, context.node)
             return is_here
 
+        async def plan_the_rest() -> Sequence[Placement]:
+            placements = await next_moves(refusals)
+            _require_places(placements, may_restart=may_restart)
+            return placements
+
         refusals: dict[tuple[int, str], str] = {}
         # A move can take hours, so the rest is planned again after each one.
         with reusing_preconditions() as known:
-            while placements := await next_moves(refusals):
-                _require_places(placements, may_restart=may_restart)
+            while placements := await afresh_if_refused(plan_the_rest):
                 guest = placements[0].guest
                 target = placements[0].target
                 await remember(guest, "")
@@ -163,12 +167,19 @@ class GuestMigration:
 
         Raises `ClusterFailed` if it must not or cannot migrate.
         """
-        found = await self._read_away(context, {guest.vmid})
-        if found is None:
+
+        async def plan() -> tuple[Placement, bool] | None:
+            found = await self._read_away(context, {guest.vmid})
+            if found is None:
+                return None
+            [placement] = plan_return(found, context.node)
+            _require_places([await _apply_objection(objection, placement)], may_restart=may_restart)
+            return placement, guest.vmid in found.services
+
+        if (planned := await afresh_if_refused(plan)) is None:
             return
-        [placement] = plan_return(found, context.node)
-        _require_places([await _apply_objection(objection, placement)], may_restart=may_restart)
-        if guest.vmid in found.services and not await self.wait_for_maintenance_end(context):
+        placement, is_managed = planned
+        if is_managed and not await self.wait_for_maintenance_end(context):
             raise _not_migrated(guest, f"{context.node} is still in HA maintenance")
         if failure := await self._migrate(context, placement):
             raise _not_migrated(guest, f"{context.node}: {failure}")

@@ -52,6 +52,10 @@ class PowerFailed(OutsideFailed):
     """A power driver failed."""
 
 
+class ReplyLost(PowerFailed):
+    """The device may have carried out the order."""
+
+
 class NotSupported(PowerFailed):
     """The driver does not support this action."""
 

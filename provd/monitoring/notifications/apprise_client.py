@@ -1,8 +1,8 @@
 """Sends messages to people through apprise, which knows ntfy, Gotify, Telegram, mail and many others."""
 
 import json
+import os
 import re
-import subprocess
 import sys
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
@@ -13,6 +13,7 @@ from provd.domain.errors import NotificationFailed
 from provd.domain.text.secrets import Secret, without
 from provd.domain.text.untrusted_json import one_line
 from provd.monitoring.notifications.messages import Message
+from provd.system.programs import TooMuchOutput, run_limited
 
 PROGRAM = Path(__file__).with_name("apprise_process.py")
 SHORTEST_SECRET = 4
@@ -37,17 +38,15 @@ async def send(url: Secret, message: Message) -> None:
     }
     async with _at_once:
         try:
-            done = await trio.run_process(
-                [sys.executable, "-I", str(PROGRAM)],
-                stdin=json.dumps(document).encode(),
-                capture_stdout=True,
-                stderr=subprocess.STDOUT,
-                check=False,
+            done = await run_limited(
+                [sys.executable, "-I", str(PROGRAM)], json.dumps(document).encode(), os.environ
             )
+        except TooMuchOutput as exc:
+            raise NotificationFailed("the reply of the service is too large") from exc
         except OSError as exc:  # no memory, or Python is being updated
             raise NotificationFailed(f"apprise cannot be started: {exc}") from exc
     if done.returncode:
-        text = "; ".join(done.stdout.decode(errors="replace").splitlines()[-MOST_LINES:])
+        text = "; ".join((done.stdout + done.stderr).decode(errors="replace").splitlines()[-MOST_LINES:])
         raise NotificationFailed(
             one_line(hide(url, text), 300).rstrip(".") or f"exit status {done.returncode}"
         )

@@ -7,10 +7,16 @@ The message comes from standard input, because other users can read the argument
 import json
 import logging
 import os
+import resource
 import ssl
 import sys
 
 from apprise import Apprise, LogCapture, OverflowMode
+
+SHORT_MESSAGE = 1000
+"""A service with a lower limit, such as SMS, gets only the beginning. It may charge for each part."""
+MOST_MEMORY = 256 << 20
+"""apprise reads a reply of any size."""
 
 
 def main() -> None:
@@ -23,6 +29,7 @@ def main() -> None:
     if authorities := system.cafile or system.capath:
         os.environ.setdefault("REQUESTS_CA_BUNDLE", authorities)
     message = json.load(sys.stdin)
+    resource.setrlimit(resource.RLIMIT_DATA, (MOST_MEMORY, MOST_MEMORY))
     services = Apprise()
     with LogCapture(level=logging.WARNING, fmt="%(message)s") as log:  # type: ignore[no-untyped-call]
         if not services.add(url := message.pop("url")):
@@ -31,7 +38,8 @@ def main() -> None:
         # By default, apprise sends a message that is too long, and the service refuses it.
         for service in services.find():
             if service.overflow_mode == OverflowMode.UPSTREAM and "overflow=" not in url:
-                service.overflow_mode = OverflowMode.SPLIT
+                is_short = service.body_maxlen < SHORT_MESSAGE
+                service.overflow_mode = OverflowMode.TRUNCATE if is_short else OverflowMode.SPLIT
         if not services.notify(**message):
             sys.exit(log.getvalue().strip() or "the service did not accept the message")
 

@@ -226,11 +226,14 @@ class Notifier:
                     await changed.wait()
                 continue
             try:
+                if overtaker.is_delivered(batch):
+                    overtaker.remove(batch)
+                    continue
                 if attempts < PLAIN_ATTEMPTS:
                     await self._deliver(target, batch)
-                    outbox.remove(batch)
-                else:
-                    await self._get_past(target, batch, overtaker)
+                elif not await self._get_past(target, batch, overtaker):
+                    continue
+                overtaker.remove(batch)
             except NotificationFailed as exc:
                 attempts += 1
                 pause = retry_delay(attempts)
@@ -244,27 +247,28 @@ class Notifier:
             with trio.move_on_after(pause):
                 await works.wait()
 
-    async def _get_past(self, target: Recipient, batch: Batch, overtaker: Overtaker) -> None:
-        """Try again a batch that keeps failing, and get past it if the target only refuses that.
+    async def _get_past(self, target: Recipient, batch: Batch, overtaker: Overtaker) -> bool:
+        """Try again a batch that keeps failing, and return whether it is done with.
 
-        A person then gets its titles, and a program the later events. Raises `NotificationFailed`.
+        If the target only refuses this batch, a person gets its titles, and a program a later event. Raises
+        `NotificationFailed` if nothing gets through.
         """
         try:
             await self._deliver(target, batch)
         except webhook.EventRefused as exc:
-            if (dropped := await overtaker.overtake(batch, self.standing)) is None:
-                raise
-            for line in dropped:
-                message = f"{target.name} takes later events, but not this one ({exc}): {line.message}"
-                await self._save(
-                    NewActivity(event=Event.NOTIFICATION_FAILED, message=message, level=Level.WARNING)
-                )
-            return
+            if not overtaker.is_hopeless(batch):
+                if not await overtaker.overtake(batch, self.standing):
+                    raise
+                return False
+            message = f"{target.name} takes later events, but not this one ({exc}): {batch.lines[0].message}"
+            await self._save(
+                NewActivity(event=Event.NOTIFICATION_FAILED, message=message, level=Level.WARNING)
+            )
         except NotificationFailed:
             if target.key is not None:
                 raise
             await self._deliver(target, batch, has_details=False)
-        overtaker.outbox.remove(batch)
+        return True
 
     async def _deliver(self, target: Recipient, batch: Batch, *, has_details: bool = True) -> None:
         """Send a batch to the target: as one apprise message, or its first event as a webhook request.

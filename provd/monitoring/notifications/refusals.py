@@ -1,52 +1,64 @@
 """Keeps an event that a webhook always refuses from holding back the later ones."""
 
+from collections import Counter
 from collections.abc import Awaitable, Callable
 from copy import copy
 
 import trio
 from attrs import Factory, frozen
 
-from provd.domain.activity import Activity
 from provd.monitoring.notifications.outbox import Batch, Outbox, Standing, identity
 from provd.monitoring.notifications.webhook import EventRefused
+
+MOST_OFFERS = 10
+"""How many later events one attempt offers."""
+MOST_OVERTAKEN = 3
+"""An event is dropped if the webhook still refuses it after taking so many later ones, one at a time."""
 
 
 @frozen(eq=False)
 class Overtaker:
-    """Offers each later event once. Only a webhook that takes one of them loses the refused ones."""
+    """Delivers later events past a refused one, which stays first in the outbox."""
 
     outbox: Outbox
     deliver: Callable[[Batch], Awaitable[None]]
-    _offered: set[str] = Factory(set)
+    _delivered: set[str] = Factory(set)
+    _overtaken: Counter[str] = Factory(Counter)
 
-    async def overtake(self, stuck: Batch, standing: Standing) -> list[Activity] | None:
-        """Deliver an event after `stuck`, and return those before it that are dropped, or None if none goes.
+    def is_delivered(self, batch: Batch) -> bool:
+        """Whether this batch has overtaken another one."""
+        return bool(self._delivered) and identity(batch.lines[0]) in self._delivered
+
+    def is_hopeless(self, stuck: Batch) -> bool:
+        return self._overtaken[identity(stuck.lines[0])] >= MOST_OVERTAKEN
+
+    def remove(self, batch: Batch) -> None:
+        """Take the first batch out of the outbox."""
+        self.outbox.remove(batch)
+        for key in map(identity, batch.lines):
+            self._delivered.discard(key)
+            del self._overtaken[key]
+
+    async def overtake(self, stuck: Batch, standing: Standing) -> bool:
+        """Deliver the oldest event after `stuck` that the webhook takes, and return whether there is one.
 
         Raises `NotificationFailed` if the webhook does not answer.
         """
         ahead = copy(self.outbox)
-        refused = [stuck]
-        while True:
+        refused = [later := stuck]
+        while len(refused) <= MOST_OFFERS:
             await trio.lowlevel.checkpoint()
-            ahead.remove(refused[-1])
+            ahead.remove(later)
             later = ahead.next(standing)
             if not later.lines and later.is_last:
-                return None
-            if later.lines and (key := identity(later.lines[0])) not in self._offered:
-                if await self._is_accepted(later):
-                    break
-                self._offered.add(key)
-            refused.append(later)
-        # The webhook may just have been repaired.
-        dropped = [batch.lines[0] for batch in refused if batch.lines and not await self._is_accepted(batch)]
-        for batch in (*refused, later):
-            self.outbox.remove(batch)
-        self._offered.clear()
-        return dropped
-
-    async def _is_accepted(self, batch: Batch) -> bool:
-        try:
-            await self.deliver(batch)
-        except EventRefused:
-            return False
-        return True
+                break
+            if later.lines and not self.is_delivered(later):
+                try:
+                    await self.deliver(later)
+                except EventRefused:
+                    refused.append(later)
+                else:
+                    self._delivered.add(identity(later.lines[0]))
+                    self._overtaken.update(identity(batch.lines[0]) for batch in refused)
+                    return True
+        return False

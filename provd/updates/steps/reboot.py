@@ -212,7 +212,7 @@ async def _is_safe_to_reset(context: Context) -> bool:
 
 
 async def _reset_once(context: Context) -> bool:
-    """Reset a hanging node through its power control, at most once per operation. Return whether it did.
+    """Reset a hanging node through its power control, at most once per operation. Return whether it tried.
 
     It does so only if that brings back the old kernel, and if the other nodes see it offline. The only node
     is not reset if it had guests to shut down.
@@ -228,19 +228,23 @@ async def _reset_once(context: Context) -> bool:
             return False
     except ClusterFailed:
         return False
+    message = ""
     for driver in power.drivers(host):
         try:
-            if await power.state(host, driver) is not PowerState.OFF:
-                await power.send(host, driver, PowerAction.RESET)
-                message = f"{context.node} hangs, and was reset through {driver.name} to start the old kernel"
-                await context.report(Event.HOST_RESET_AFTER_HANG, message, Level.WARNING)
-                return True
-        except PowerFailed as exc:
-            message = f"{context.node} hangs, and could not be reset: {exc}"
-            rows = read(lambda db: activity.milestones(db, context.operation.id, [Event.HOST_POWER]))
-            if all(row.message != message for row in rows):  # Each poll tries again.
-                await context.report(Event.HOST_POWER, message, Level.WARNING)
-    return False
+            if await power.state(host, driver) is PowerState.OFF:
+                continue
+        except PowerFailed:
+            continue
+        try:
+            await power.send(host, driver, PowerAction.RESET)
+        except PowerFailed as exc:  # It may have cut the power, so the next poll must not try again.
+            message = f"{context.node} hangs, and its reset may have failed: {exc}"
+        else:
+            message = f"{context.node} hangs, and was reset through {driver.name} to start the old kernel"
+            break
+    if message:
+        await context.report(Event.HOST_RESET_AFTER_HANG, message, Level.WARNING)
+    return bool(message)
 
 
 def _console_advice(context: Context) -> Iterator[str]:

@@ -133,7 +133,7 @@ async def _verify(context: Context) -> None:
     pauses = Pauses(POLL_SECONDS)
     problem = "it does not answer"
     reported = set[str]()
-    latest = trio.current_time() + START_SECONDS
+    began = trio.current_time()
     with trio.move_on_after(SETTLE_SECONDS) as timeout:
         while problem:
             try:
@@ -141,7 +141,7 @@ async def _verify(context: Context) -> None:
             except ClusterFailed as exc:
                 problem = str(exc)
                 if isinstance(exc, _StillStarts):
-                    timeout.deadline = min(trio.current_time(), latest) + SETTLE_SECONDS
+                    timeout.deadline = min(trio.current_time(), began + START_SECONDS) + SETTLE_SECONDS
             if problem:
                 if problem not in reported:
                     await context.report(Event.OPERATION_WAITS, f"waiting for {node}, because {problem}")
@@ -149,7 +149,7 @@ async def _verify(context: Context) -> None:
                 await pauses.wait()
     if problem:
         raise DeadlinePassed(
-            f"{node} does not work as a node after {duration(SETTLE_SECONDS)}: {problem}.",
+            f"{node} does not work as a node after {duration(round(timeout.deadline - began))}: {problem}.",
             advice=[f"Look at `journalctl -b` on {node}. The next attempt takes it as it is then."],
         )
     await _require_finished_packages(context)

@@ -28,6 +28,7 @@ from provd.status.recovery import recovery_facts
 from provd.store import unfinished_steps
 from provd.store.cluster import paused_replication, way_back
 from provd.store.database import Db
+from provd.web.hosts.host_views import check_password
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import OperationView, operation_view
 from provd.web.recovery.failback import ReturnView, plan_failback
@@ -91,6 +92,7 @@ async def _plan(
     async def plan_replacement(wanted: ReplaceRequest) -> None:
         nonlocal replacement
         with suppress(Conflict, Invalid, NotFound):
+            await check_password(parts, host_id, wanted.cluster_password)
             replacement = replacement_view(
                 parts, *await parts.recovery.replace_starter.check(host_id, wanted)
             )

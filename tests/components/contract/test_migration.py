@@ -65,12 +65,12 @@ async def test_a_machine_that_has_stopped_since_the_plan_moves_offline(pve, scra
     assert not await is_running(two.run, "qemu", scratch.vmid)
 
 
-async def test_a_machine_that_has_started_since_the_plan_stays(pve, scratch):
+async def test_a_machine_that_has_started_since_the_plan_moves_live(pve, scratch):
     one, two, _ = pve.nodes
     await scratch.machine(f"--scsi0 {pve.shared}:{SIZE}")
     await one.output(f"qm start {scratch.vmid}")
-    assert "running" in await one.refusal(migrate_command(await scratch.guest(), two.name, shutdown=None))
-    assert await is_running(one.run, "qemu", scratch.vmid)
+    await one.output(migrate_command(await scratch.guest(), two.name, shutdown=None))
+    assert await is_running(two.run, "qemu", scratch.vmid)
 
 
 async def test_a_container_that_has_stopped_since_the_plan_is_not_started(pve, scratch):

@@ -28,8 +28,11 @@ def run(guests, *words, lowers_votes=False):
     """The exit code, and the request that has started a rescue."""
     started = []
 
-    def post(_path, body, dry_run=None, returns=None):
-        request = cattrs.structure(body, RescueRequest)
+    def post(_path, body, dry_run=None, assume_confirmed=None, returns=None):
+        assumed = (
+            {"old_system_is_off": True, "lower_expected_votes": lowers_votes} if assume_confirmed else {}
+        )
+        request = cattrs.structure(body | assumed, RescueRequest)
         if not dry_run:
             started.append(request)
             return {"id": 1, "kind": "guests", "hostname": "pve2"}

@@ -79,3 +79,23 @@ async def test_the_address_of_a_stopped_guest_is_found_although_a_node_hangs(wor
         plan = await provd("host", "install", "new", *options, "--dry-run", config=world.lab.configuration)
     assert plan.status != 0
     assert "192.0.2.77 is the address of" in " ".join((plan.out + plan.err).split())
+
+
+async def test_a_guest_returns_whose_storage_was_enabled_while_others_returned(tmp_path):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, _):
+        with world.cluster.edit() as state:
+            machines(state, (100, 101))
+            state.storages.append(share("second", []))
+            state.guests[1].config["scsi1"] = "second:101/vm-101-disk-0.qcow2,size=1G"
+        path = "/api/hosts/1/maintenance"
+        await world.until_over(await world.call("POST", path, {}, expect=202))
+        with world.cluster.edit() as state:
+            state.storages[-1].nodes = ["pve1", "pve2"]
+            state.guests[0].node = state.guests[1].node = "pve1"
+        async with held([world.nodes["pve1"].root], "qm", "migrate*") as migrating:
+            operation = await world.call("DELETE", path, expect=202)
+            await migrating()
+            with world.cluster.edit() as state:
+                state.storages[-1].nodes = []
+        await world.until_over(operation)
+        assert [guest.node for guest in world.cluster.read().guests] == ["pve3", "pve3"]

@@ -10,6 +10,8 @@ SET = "/rpc/Switch.Set?id=0&on="
 class Shelly(Device):
     algorithm = "SHA-256"
     on = False
+    lost = "nothing"
+    """The end of the path of an order that it carries out without a reply."""
 
     def __init__(self):
         super().__init__(Requests)
@@ -43,6 +45,9 @@ class Requests(Handler):
             was_on = plug.on
             plug.on = self.path.endswith("true")
             plug.orders.append(f"power {plug.on:d}")
+            if self.path.endswith(plug.lost):
+                self.close_connection = True
+                return
             self.respond(200, json.dumps({"was_on": was_on}))
         else:
             self.respond(200, json.dumps({"id": 0, "output": plug.on}))

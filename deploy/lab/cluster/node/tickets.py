@@ -144,7 +144,9 @@ def _token_caller(state: ClusterState, text: str) -> Caller:
         raise _failed(state, f"token '{name.rpartition('!')[2]}' access expired")
     if not _same(secret, token.secret):
         raise _failed(state, "invalid token value!")
-    return Caller(name, token.privs, is_token=True)
+    owner = state.users.get(name.partition("!")[0], {})
+    no_access: dict[str, list[str]] = {path: [] for path, names in owner.items() if not names}
+    return Caller(name, token.privs | no_access, is_token=True)
 
 
 def _failed(state: ClusterState, detail: str) -> ApiError:

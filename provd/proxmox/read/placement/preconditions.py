@@ -4,18 +4,22 @@ A drain plans the rest again after each move. It reuses the reply for a guest th
 saves a start of Perl. All else is read anew, and Proxmox VE checks the same again in the migration.
 """
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
+from typing import TypeVar
 
 import trio
 from attrs import Factory, evolve, frozen
 
 from provd.domain.cluster.cluster import Guest
+from provd.domain.errors import ClusterFailed
 from provd.proxmox.api.client import HA_STATUS
 from provd.proxmox.read.guests import Run, StoredGuest, read_guests
 from provd.proxmox.read.paths import Answers, ApiReader, read_paths
 from provd.proxmox.read.placement.affinity import StatusRow
+
+T = TypeVar("T")
 
 REUSE_SECONDS = 600.0
 
@@ -33,6 +37,10 @@ class KnownPreconditions:
     ahead: Sequence[Guest]
     """The guests that will be asked for later. A node is asked for all of its own at once."""
     _by_path: dict[str, _Reply] = Factory(dict)
+
+    @property
+    def has_replies(self) -> bool:
+        return bool(self._by_path)
 
     def forget(self) -> None:
         self._by_path.clear()
@@ -69,6 +77,19 @@ def reusing_preconditions(ahead: Sequence[Guest] = ()) -> Iterator[KnownPrecondi
         yield known
     finally:
         _KNOWN.reset(token)
+
+
+async def afresh_if_refused(plan: Callable[[], Awaitable[T]]) -> T:
+    """Return the result of `plan`. If it raises `ClusterFailed`, it runs again without the kept replies."""
+    known = _KNOWN.get()
+    may_reuse = known is not None and known.has_replies
+    try:
+        return await plan()
+    except ClusterFailed:
+        if known is None or not may_reuse:
+            raise
+    known.forget()
+    return await plan()
 
 
 def is_reusing_preconditions() -> bool:

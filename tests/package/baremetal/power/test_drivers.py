@@ -2,6 +2,7 @@
 
 import sys
 from collections.abc import AsyncIterator
+from contextlib import nullcontext
 from pathlib import Path
 from platform import freedesktop_os_release
 
@@ -186,7 +187,7 @@ async def test_a_reset_and_its_confirmation_each_draw_one_nonce_and_send_no_pass
     with Shelly() as plug:
         await control(plug.settings).act(PowerAction.RESET)
         assert plug.orders == ["power 0", "power 1"]
-        assert plug.logins == ["none", "Digest", "Digest", "Digest", "none", "Digest"]
+        assert plug.logins == ["none", *["Digest"] * 4, "none", *["Digest"] * 2]
 
 
 @pytest.mark.parametrize("busy", [["on=false"], ["on=true"], ["on=true"] * 9, ["id=0", "on=true"]])
@@ -205,6 +206,27 @@ async def test_a_reset_that_cannot_switch_on_says_what_to_do(control):
         plug.busy.clear()
         await control(plug.settings).act(PowerAction.ON)
         assert plug.on
+
+
+@pytest.mark.parametrize("more", [{}, {"state": None, "is_on": None, "is_off": None}])
+async def test_a_refused_off_is_not_followed_by_on(control, more):
+    with Shelly() as plug:
+        plug.on = True
+        plug.busy = ["on=false"] * 100
+        with pytest.raises(PowerFailed, match=r"429 Too Many Requests$"):
+            await control(plug.settings | more).act(PowerAction.RESET)
+        assert plug.orders == []
+
+
+@pytest.mark.parametrize("lost", ["on=false", "on=true"])
+@pytest.mark.parametrize("has_state", [True, False])
+async def test_after_a_lost_reply_each_order_of_a_reset_was_sent_once(control, lost, has_state):
+    with Shelly() as plug:
+        plug.lost = lost
+        more = {} if has_state else {"state": None, "is_on": None, "is_off": None}
+        with nullcontext() if has_state else pytest.raises(PowerFailed, match="does not answer"):
+            await control(plug.settings | more).act(PowerAction.RESET)
+        assert plug.orders == ["power 0", "power 1"]
 
 
 async def test_a_cancelled_reset_switches_the_plug_on_again(control, monkeypatch):

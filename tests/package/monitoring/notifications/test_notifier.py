@@ -187,20 +187,22 @@ async def test_an_event_that_a_webhook_always_refuses_holds_no_other_back(tmp_pa
     with hook.up():
         target = {"webhook": f"http://127.0.0.1:{hook.port}/", "secret": SECRET}
         async with provd_with(tmp_path, program=target) as parts:
-            hosts = [await register(parts, f"pve{n}", n) for n in range(1, 4)]
-            await ends(parts, *hosts)
-            assert [(await hook.received()).json["data"]["hostname"] for _ in range(2)] == ["pve2", "pve3"]
+            first, *hosts = [await register(parts, f"pve{n}", n) for n in range(1, 7)]
+            await ends(parts, first)
+            for host in hosts:
+                await ends(parts, host)
+                assert (await hook.received()).json["data"]["hostname"] == host.hostname
             rows = parts.store.read(lambda db: activity.with_events(db, 0, [Event.NOTIFICATION_FAILED], 9))
     assert sum("takes later events, but not this one" in row.message for row in rows) == 1
 
 
 @pytest.mark.usefixtures("no_pauses")
-async def test_a_webhook_that_refuses_everything_for_a_while_loses_nothing(tmp_path):
+async def test_a_webhook_that_takes_one_event_during_an_outage_loses_none(tmp_path):
     attempts = count()
-    hook = WebServer(refuses=lambda _: next(attempts) < 8)
+    hook = WebServer(refuses=lambda _: (number := next(attempts)) < 20 and number != 8)
     with hook.up():
         target = {"webhook": f"http://127.0.0.1:{hook.port}/", "secret": SECRET}
         async with provd_with(tmp_path, program=target) as parts:
             await ends(parts, *[await register(parts, f"pve{n}", n) for n in range(1, 4)])
             names = [(await hook.received()).json["data"]["hostname"] for _ in range(3)]
-    assert names == ["pve1", "pve2", "pve3"]
+    assert sorted(names) == ["pve1", "pve2", "pve3"]

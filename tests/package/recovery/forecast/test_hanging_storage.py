@@ -53,7 +53,8 @@ async def test_not_every_node_waits_for_it(look, autojump_clock):
     assert trio.current_time() < 180
 
 
-async def test_a_round_that_runs_out_of_time_keeps_what_it_has(look, autojump_clock):
+async def test_a_round_that_runs_out_of_time_keeps_what_it_has(look, autojump_clock, monkeypatch):
+    monkeypatch.setattr("provd.recovery.forecast.forecaster.HOSTS_AT_ONCE", 1)
     found = await look(hangs_on=NODES[2:])
     assert ways(found[0]) == ["none nothing"] * 2
     assert "ran out of time" in found[-1].problem

@@ -110,7 +110,8 @@ async def restore_with_missing_room(causes):
     async def run(command):
         storages = [{"storage": name, "type": storage.type} for name, storage in DEFINED.items()]
         room = "storage " + json.dumps([{"active": 1, "avail": 1 << 40}])
-        return SimpleNamespace(exit_status=0, stdout=room if "--storage" in command else json.dumps(storages))
+        defined = f"/storage {json.dumps(storages)}"
+        return SimpleNamespace(exit_status=0, stdout=room if "--storage" in command else defined)
 
     async def attempt(recipe):
         if "ssd:16.0" not in recipe.words:
