@@ -7,6 +7,7 @@ from copy import copy
 import trio
 from attrs import Factory, frozen
 
+from provd.domain.activity import Activity
 from provd.monitoring.notifications.outbox import Batch, Outbox, Standing, identity
 from provd.monitoring.notifications.webhook import EventRefused
 
@@ -27,15 +28,15 @@ class Overtaker:
 
     def is_delivered(self, batch: Batch) -> bool:
         """Whether this batch has overtaken another one."""
-        return bool(self._delivered) and identity(batch.lines[0]) in self._delivered
+        return bool(self._delivered) and _key(batch.lines[0]) in self._delivered
 
     def is_hopeless(self, stuck: Batch) -> bool:
-        return self._overtaken[identity(stuck.lines[0])] >= MOST_OVERTAKEN
+        return self._overtaken[_key(stuck.lines[0])] >= MOST_OVERTAKEN
 
     def remove(self, batch: Batch) -> None:
         """Take the first batch out of the outbox."""
         self.outbox.remove(batch)
-        for key in map(identity, batch.lines):
+        for key in map(_key, batch.lines):
             self._delivered.discard(key)
             del self._overtaken[key]
 
@@ -58,7 +59,12 @@ class Overtaker:
                 except EventRefused:
                     refused.append(later)
                 else:
-                    self._delivered.add(identity(later.lines[0]))
-                    self._overtaken.update(identity(batch.lines[0]) for batch in refused)
+                    self._delivered.add(_key(later.lines[0]))
+                    self._overtaken.update(_key(batch.lines[0]) for batch in refused)
                     return True
         return False
+
+
+def _key(line: Activity) -> str:
+    """Return `identity` with the host, because one change can log the same words for several."""
+    return f"{identity(line)} {line.host_id}"

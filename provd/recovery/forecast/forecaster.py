@@ -108,14 +108,14 @@ class Forecaster:
                 own = await read_own_facts(self.copies, reader.probe, reader.view.online)
             late = "the check ran out of time, because nodes or storages were slow to answer"
             forecasts = [NodeForecast(node=host.hostname, at=survey.at, problem=late) for host in hosts]
-            limiter = trio.CapacityLimiter(HOSTS_AT_ONCE)
+            waiting = enumerate(hosts)
 
-            async def forecast(index: int) -> None:
-                async with limiter:
-                    forecasts[index] = await self._try_forecast(hosts[index], survey, reader, guests, own)
+            async def take_in_order(_: int) -> None:
+                for index, host in waiting:
+                    forecasts[index] = await self._try_forecast(host, survey, reader, guests, own)
 
             with trio.move_on_at(trio.current_effective_deadline() - SPARE_SECONDS):
-                await each(forecast, range(len(hosts)))
+                await each(take_in_order, range(HOSTS_AT_ONCE))
             return forecasts
 
     def _prune_cache(self, storages: Mapping[str, StorageDefinition], guests: Sequence[StoredGuest]) -> None:

@@ -15,8 +15,8 @@ from provd.domain.hosts import HostId
 from provd.domain.recovery.rescue import RescuePlan, RescueRequest, Verdict
 from provd.parts import Parts
 from provd.proxmox.read.cache import one_dry_run
+from provd.recovery.next_step import decide
 from provd.recovery.next_step.decide import (
-    NextStepRequest,
     NodePresence,
     StepName,
     failed_step,
@@ -38,7 +38,7 @@ from provd.web.recovery.rescue import PlannedGuestView, RescueView, rescue_view
 
 
 @frozen(kw_only=True)
-class RecoveryCheckRequest(NextStepRequest):
+class NextStepRequest(decide.NextStepRequest):
     rescue: RescueRequest | None = None
     """If a rescue is next, also return the dry run of this request."""
     assume_confirmed: bool = False
@@ -83,7 +83,7 @@ class NextStepView(TypedDict):
 
 
 async def _plan(
-    parts: Parts, host_id: HostId, request: RecoveryCheckRequest
+    parts: Parts, host_id: HostId, request: NextStepRequest
 ) -> tuple[RescuePlan, RescueView | None, ReplacementView | None]:
     """Return the plain plan of a rescue, and the dry runs that the request names, from one observation."""
     rescues = parts.recovery.rescues
@@ -113,7 +113,7 @@ async def _plan(
         return await rescues.plan(host_id, RescueRequest()), rescue, replacement
 
 
-async def _check(parts: Parts, host_id: HostId, request: RecoveryCheckRequest) -> NextStepView:
+async def _check(parts: Parts, host_id: HostId, request: NextStepRequest) -> NextStepView:
     """Ask the cluster for what the decision needs, and return the next step."""
     facts = recovery_facts(parts, parts.app_state.host(host_id))
     failback: ReturnView = {"guests": [], "volumes": []}
@@ -185,7 +185,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @api.post("/hosts/<id:host_id>/recovery/check")
     @endpoint
-    async def check_next_step(host_id: HostId, body: RecoveryCheckRequest) -> NextStepView:
+    async def check_next_step(host_id: HostId, body: NextStepRequest) -> NextStepView:
         """Look at the cluster, and name the next step of a dead node's recovery. Starts nothing."""
         return await _check(parts, host_id, body)
 

@@ -2,7 +2,7 @@
 
 import trio
 
-from provd.baremetal.power.steps import PAUSE_SECONDS, power_cycle
+from provd.baremetal.power.steps import ON_PAUSES, PAUSE_SECONDS, power_cycle
 from provd.domain.baremetal.power import Fence, PowerFailed, PowerState
 
 
@@ -26,4 +26,4 @@ async def test_the_pause_of_a_reset_begins_when_the_power_is_off(autojump_clock)
 
     await power_cycle(Outlet(), Fence(agent="fence_apc"))
     assert replies == []
-    assert times["off"] < times["last read"] == times["on"] - PAUSE_SECONDS
+    assert times["off"] < times["last read"] == times["on"] - PAUSE_SECONDS - ON_PAUSES[0]
