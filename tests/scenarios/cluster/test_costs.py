@@ -5,10 +5,10 @@ import pytest
 from scenarios.cluster.costs import WORKS, Costs, counted_programs, measure
 
 MEASURED = {
-    "update": Costs(logins=19, requests=198, programs=1236, in_series=99),
-    "rebuild": Costs(logins=35, requests=192, programs=1200, in_series=99),
-    "rescue": Costs(logins=5, requests=122, programs=580, in_series=99),
-    "forecast": Costs(logins=4, requests=41, programs=172, in_series=99),
+    "update": Costs(logins=18, requests=205, programs=1557, in_series=20),
+    "rebuild": Costs(logins=35, requests=220, programs=1469, in_series=5),
+    "rescue": Costs(logins=6, requests=128, programs=664, in_series=15),
+    "forecast": Costs(logins=4, requests=51, programs=179, in_series=2),
 }
 
 
