@@ -44,7 +44,12 @@ apt() {
     DEBIAN_FRONTEND=noninteractive apt-get -q -y -o APT::Update::Error-Mode=any -o DPkg::Lock::Timeout=600 \\
         -o Dpkg::Options::=--force-confold "$@" >&2
 }
-restart_wanted() { printf '%s\\n' "$@" >>"$r/run/provd-restart-wanted"; }
+restart_wanted() {
+    for cause; do
+        grep -qsxF -- "$cause" "$r/run/provd-restart-wanted" ||
+            printf '%s\\n' "$cause" >>"$r/run/provd-restart-wanted"
+    done
+}
 """
 
 SOURCES = files(__package__).joinpath("sources.sh").read_text()
