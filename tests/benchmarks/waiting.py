@@ -55,7 +55,7 @@ class Job(NamedTuple):
 
 JOBS = {
     "status": Job("status", "/api/status", None, "/"),
-    "install": Job("host install new --dry-run", "/api/hosts/2/install?dry_run=true", {}, "/add"),
+    "install": Job("host install new --dry-run", "/api/hosts/2/rebuild?dry_run=true", {}, "/add"),
     "rehearse": Job("host rebuild {node} --rehearse {run}", f"{HOST}/rehearse", RESTART, "/hosts/1"),
     "plan": Job(
         "host rebuild {node} --migrate-guests {run} --dry-run",
@@ -214,7 +214,7 @@ def in_checkout(checkout, name, way, nodes, guests):
     path = os.pathsep.join(map(str, (checkout, checkout / "tests", Path(__file__).parents[1])))
     options = f"{name} --ways {way} --nodes {nodes} --guests {guests}".split()
     output = subprocess.check_output(
-        [sys.executable, __file__, *options], env=os.environ | {"PYTHONPATH": path}, text=True
+        [sys.executable, __file__, *options], cwd=checkout, env=os.environ | {"PYTHONPATH": path}, text=True
     )
     return output.strip().partition(": ")[2]
 
