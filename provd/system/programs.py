@@ -28,13 +28,17 @@ async def run_limited(
                     nursery.cancel_scope.cancel(reason="too much output")
 
     run = partial(trio.run_process, command, stdin=stdin, stdout=PIPE, stderr=PIPE, env=env, check=False)
-    try:
-        async with trio.open_nursery() as nursery:
+    failure = None
+    async with trio.open_nursery() as nursery:
+        try:
             process = await nursery.start(run)
+        except OSError as exc:  # The nursery would put it into a group.
+            failure = exc
+        else:
             nursery.start_soon(read, process.stdout, stdout)
             nursery.start_soon(read, process.stderr, stderr)
-    except ExceptionGroup as group:
-        raise group.exceptions[0] from None
+    if failure is not None:
+        raise failure
     if nursery.cancel_scope.cancel_called:
         raise TooMuchOutput(f"{command[0]} printed more than the limit of {LARGEST_OUTPUT >> 20} MiB")
     return CompletedProcess(command, process.returncode, bytes(stdout), bytes(stderr))

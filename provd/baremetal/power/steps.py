@@ -23,6 +23,7 @@ PAUSE_SECONDS = 7.0
 ON_PAUSES = (3.0, 2.0, 5.0, 10.0)
 """The seconds before each attempt to switch the machine on again."""
 ON_SECONDS = 60.0
+MAY_BE_OFF = "The reset may have left the machine off: switch it on"
 
 
 async def power_cycle(driver: Driver, settings: DriverSettings) -> None:
@@ -36,10 +37,12 @@ async def power_cycle(driver: Driver, settings: DriverSettings) -> None:
         try:
             await driver.off()
         except PowerFailed as exc:
-            is_refused = not isinstance(exc, ReplyLost)
-            if is_refused and await _state(driver, settings) is not PowerState.OFF:
-                raise
-            doubt, is_refused = exc, False
+            doubt = exc
+        if doubt is not None and not isinstance(doubt, ReplyLost):
+            is_refused = True
+            if await _state(driver, settings) is not PowerState.OFF:
+                raise doubt
+            is_refused = False
         if settings.reports_state:
             try:
                 await wait_for_state(driver, settings.name, PowerState.OFF)
@@ -49,27 +52,30 @@ async def power_cycle(driver: Driver, settings: DriverSettings) -> None:
         await trio.sleep(PAUSE_SECONDS)
     finally:
         if not is_refused:
-            await _switch_on_again(driver, settings)
+            with trio.move_on_after(ON_SECONDS, shield=True) as limit:
+                await _switch_on_again(driver, settings)
+            if limit.cancelled_caught:
+                raise PowerFailed(f"{settings.name} does not answer. {MAY_BE_OFF}")
     if doubt is not None:
         raise doubt
 
 
 async def _switch_on_again(driver: Driver, settings: DriverSettings) -> None:
-    """Switch the machine on, which no cancellation ends. It repeats only an order that has had no effect."""
+    """Switch the machine on. It repeats only an order that has had no effect. Raises `PowerFailed`."""
     failure: PowerFailed | None = None
-    with trio.move_on_after(ON_SECONDS, shield=True):
-        for pause in ON_PAUSES:
-            await trio.sleep(pause)
-            state = await _state(driver, settings) if failure is not None else PowerState.OFF
-            if state is PowerState.ON:
-                return None
-            if state is PowerState.OFF or not isinstance(failure, ReplyLost):
-                try:
-                    return await driver.on()
-                except PowerFailed as exc:
-                    failure = exc
-    cause = failure or f"{settings.name} does not answer"
-    raise PowerFailed(f"{cause}. The reset may have left the machine off: switch it on")
+    for pause in ON_PAUSES:
+        await trio.sleep(pause)
+        state = await _state(driver, settings) if failure is not None else PowerState.OFF
+        if state is PowerState.ON:
+            return
+        if state is PowerState.OFF or not isinstance(failure, ReplyLost):
+            try:
+                await driver.on()
+            except PowerFailed as exc:
+                failure = exc
+            else:
+                return
+    raise PowerFailed(f"{failure}. {MAY_BE_OFF}")
 
 
 async def _state(driver: Driver, settings: DriverSettings) -> PowerState:

@@ -255,20 +255,26 @@ class Notifier:
         """
         try:
             await self._deliver(target, batch)
-        except webhook.EventRefused as exc:
-            if not overtaker.is_hopeless(batch):
-                if not await overtaker.overtake(batch, self.standing):
-                    raise
-                return False
-            message = f"{target.name} takes later events, but not this one ({exc}): {batch.lines[0].message}"
+        except NotificationFailed as exc:
+            failure = exc
+        else:
+            return True
+        if target.key is None:
+            await self._deliver(target, batch, has_details=False)
+            return True
+        if not isinstance(failure, webhook.EventRefused):
+            raise failure
+        if overtaker.is_hopeless(batch):
+            message = (
+                f"{target.name} takes later events, but not this one ({failure}): {batch.lines[0].message}"
+            )
             await self._save(
                 NewActivity(event=Event.NOTIFICATION_FAILED, message=message, level=Level.WARNING)
             )
-        except NotificationFailed:
-            if target.key is not None:
-                raise
-            await self._deliver(target, batch, has_details=False)
-        return True
+            return True
+        if not await overtaker.overtake(batch, self.standing):
+            raise failure
+        return False
 
     async def _deliver(self, target: Recipient, batch: Batch, *, has_details: bool = True) -> None:
         """Send a batch to the target: as one apprise message, or its first event as a webhook request.
