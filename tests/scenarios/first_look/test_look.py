@@ -129,11 +129,12 @@ async def test_a_storage_that_is_not_active_is_not_used(site):
         state.storages[-2].backups.clear()
         state.storages[-2].backup_details.clear()
     used = site.world.lab.directory / "used"
+    note_use = f'[ "$2" = /cluster/mapping/usb ] || touch {used}'
     first, second, third = (machine.root for machine in site.machines.values())
     with (
-        faulty(first, "pvesh", "*usb*", f"touch {used}"),
-        faulty(second, "pvesh", "*usb*", f"touch {used}"),
-        faulty(third, "pvesh", "*usb*", f"touch {used}"),
+        faulty(first, "pvesh", "*usb*", note_use),
+        faulty(second, "pvesh", "*usb*", note_use),
+        faulty(third, "pvesh", "*usb*", note_use),
     ):
         found = await look()
     assert set(outcomes(found).values()) == {"unknown"}
