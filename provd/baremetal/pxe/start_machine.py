@@ -206,6 +206,8 @@ class NetworkStart:
                 continue  # it was tried before, and the log says why it failed
             try:
                 await self._send(host, driver, PowerAction.RESET, is_locked=is_locked)
+            except NotSupported:
+                continue
             except PowerFailed as exc:
                 await self.power.note(host, f"the reset may have failed: {exc}", Level.WARNING)
                 continue

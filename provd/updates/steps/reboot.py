@@ -12,7 +12,7 @@ from provd.cluster.drain.migrate import SHUTDOWN_SECONDS
 from provd.cluster.drain.restart import restart_of
 from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event, Level
-from provd.domain.baremetal.power import PowerAction, PowerFailed, PowerState
+from provd.domain.baremetal.power import NotSupported, PowerAction, PowerFailed, PowerState
 from provd.domain.errors import ClusterFailed, DeadlinePassed, HostKeyMismatch
 from provd.domain.operations import Kind
 from provd.domain.text.wording import duration
@@ -237,6 +237,8 @@ async def _reset_once(context: Context) -> bool:
             continue
         try:
             await power.send(host, driver, PowerAction.RESET)
+        except NotSupported:
+            continue
         except PowerFailed as exc:  # It may have cut the power, so the next poll must not try again.
             message = f"{context.node} hangs, and its reset may have failed: {exc}"
         else:
