@@ -10,7 +10,7 @@ from typing import Any, BinaryIO
 from attrs import frozen
 
 from provd.baremetal.images.iso9660 import IsoEntry
-from provd.baremetal.images.signed_loaders import find_data_archive, read_member
+from provd.baremetal.images.signed_loaders import LimitedHeader, find_data_archive, read_member
 from provd.domain.errors import BadImage
 
 
@@ -32,7 +32,7 @@ def package_files(
     """
     try:
         archive = FileSlice(iso, *find_data_archive(iso, package.offset, package.size))
-        with tarfile.open(fileobj=archive, mode="r|*") as files:
+        with tarfile.open(fileobj=archive, mode="r|*", tarinfo=LimitedHeader) as files:
             for member in files:
                 check()
                 path = member.name.removeprefix("./").removeprefix("usr/")

@@ -26,10 +26,20 @@ SOURCES: Mapping[str, tuple[str, str]] = {
 LARGEST_PACKAGE = 16 << 20
 LARGEST_MEMBER = 100 << 20
 """Of one unpacked file. The largest driver, amdgpu, has less than half."""
+LARGEST_HEADER = 64 << 10
 AR_MEMBER_HEADER = 60
 """The size of a member's header in an `ar` archive: the name in 16 bytes, the size in 10 bytes at 48
 (deb(5)).
 """
+
+
+class LimitedHeader(tarfile.TarInfo):
+    """Refuses a long name or an extended header above `LARGEST_HEADER`, which `tarfile` would read whole."""
+
+    def _proc_member(self, archive: tarfile.TarFile) -> object:
+        if not self.isreg() and self.size > LARGEST_HEADER:
+            raise BadImage(f"a package of the ISO has a header above the limit of {LARGEST_HEADER >> 10} KiB")
+        return super()._proc_member(archive)  # type: ignore[misc]  # The method that subclasses extend.
 
 
 def signed_loaders(volume: IsoVolume) -> dict[str, bytes]:
@@ -49,7 +59,7 @@ def read_package(package: bytes, path: str) -> bytes:
     Raises `KeyError` if there is no such file, and other errors if the package is damaged.
     """
     start, end = find_data_archive(BytesIO(package), 0, len(package))
-    with tarfile.open(fileobj=BytesIO(package[start:end])) as files:
+    with tarfile.open(fileobj=BytesIO(package[start:end]), tarinfo=LimitedHeader) as files:
         if not (content := read_member(files, files.getmember(path))):
             raise KeyError(path)
         return content

@@ -102,7 +102,7 @@ class RecoveryReader(GuestQuery):
             raise ClusterFailed(guests.reason)
         storages: Mapping[str, StorageDefinition] | NoAnswer = defined or {}
         if guests and not defined:
-            storages = await probe.ask(view.online, read_storages, probe.api)
+            storages = await probe.ask_cluster(view.online, read_storages)
         if isinstance(storages, NoAnswer):
             raise ClusterFailed(storages.reason)
         vmids = tuple(guest.vmid for guest in guests)

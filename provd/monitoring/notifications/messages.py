@@ -174,7 +174,7 @@ def message_of(news: Sequence[News], missed: int, dashboard_url: str) -> Message
     `missed` is the number of older events that are only counted.
     """
     urgent = sorted(news, key=lambda item: URGENCY.index(item.topic))
-    notes = [f"{missed} older notifications could not be delivered in time."] if missed else []
+    notes = _missed(missed)
     if len(urgent) == 1 and not missed:
         [only] = urgent
         return Message(kind=only.kind, title=only.title, text=f"{only.text}\n{only.url}")
@@ -189,8 +189,12 @@ def message_of(news: Sequence[News], missed: int, dashboard_url: str) -> Message
     )
 
 
-def without_details(news: Sequence[News], message: Message) -> Message:
+def without_details(news: Sequence[News], message: Message, missed: int) -> Message:
     """Return what takes the place of a message that its service refuses: only the titles of its events."""
     titles = dict.fromkeys(item.title for item in sorted(news, key=lambda item: URGENCY.index(item.topic)))
-    note = "The details could not be sent. They are in the dashboard."
-    return evolve(message, text="\n".join([*list(titles)[:MOST_LISTED], note]))
+    notes = [*_missed(missed), "The details could not be sent. They are in the dashboard."]
+    return evolve(message, text="\n".join([*list(titles)[:MOST_LISTED], *notes]))
+
+
+def _missed(count: int) -> list[str]:
+    return [f"{count} older notifications could not be delivered in time."] if count else []

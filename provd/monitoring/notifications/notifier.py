@@ -292,7 +292,7 @@ class Notifier:
             if target.key is None:
                 message = message_of([*map(_dated, news)], batch.expired, url)
                 await apprise_client.send(
-                    target.url, message if has_details else without_details(news, message)
+                    target.url, message if has_details else without_details(news, message, batch.expired)
                 )
             else:
                 await post(target, _message_id(news[0].line), document_of(news[0]))

@@ -122,8 +122,7 @@ class Probe:
     """
 
     run_on: RunOn
-    api: ApiReader | None = None
-    """For the queries that take one."""
+    _api: ApiReader | None = None
     _answers: dict[Hashable, object] = Factory(dict)
     _asking: defaultdict[Hashable, trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
     _logins: defaultdict[str, trio.Semaphore] = Factory(lambda: defaultdict(lambda: trio.Semaphore(AT_ONCE)))
@@ -144,6 +143,12 @@ class Probe:
             if not isinstance(answer := self._answers[key], _NotReached):
                 break
         return cast("T | NoAnswer", answer)
+
+    async def ask_cluster(
+        self, nodes: Sequence[str], read: Callable[..., Awaitable[T]], *arguments: Hashable
+    ) -> T | NoAnswer:
+        """Like `ask`, for a query whose last argument is the `ApiReader` that may answer instead of a node."""
+        return await self.ask(nodes, read, *arguments, self._api)
 
     def cached(self, node: str, read: Callable[..., Awaitable[T]], *arguments: Hashable) -> T | None:
         """Return the result that `ask` already has from this node, or None if it has none or a failure."""

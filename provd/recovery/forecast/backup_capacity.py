@@ -50,7 +50,7 @@ async def has_oversized_disk(death: AssumedDeath, guest: StoredGuest, storage: s
 
 async def _job_storages(death: AssumedDeath, guest: StoredGuest) -> set[str]:
     """Return the storages to which enabled backup jobs save the guest. Empty if the jobs are unreadable."""
-    jobs = await death.today.probe.ask(death.today.view.online, read_jobs, death.today.probe.api)
+    jobs = await death.today.probe.ask_cluster(death.today.view.online, read_jobs)
     if isinstance(jobs, NoAnswer):
         return set()
     names = {job.storage for job in jobs.of(guest.vmid) if job.enabled and job.node in ("", guest.node)}
@@ -61,7 +61,7 @@ async def _job_storages(death: AssumedDeath, guest: StoredGuest) -> set[str]:
 
 async def _free(death: AssumedDeath, node: str, storage: str) -> int | None:
     """Return the free bytes of a storage on a node, or None if the cluster does not know them."""
-    offers = await death.today.probe.ask(death.today.view.online, read_offers, frozenset())
+    offers = await death.today.probe.ask_cluster(death.today.view.online, read_offers, frozenset())
     if isinstance(offers, NoAnswer) or (node, storage) in offers.migrations.inactive:
         return None
     return offers.migrations.room.get((node, storage))

@@ -197,9 +197,7 @@ class Causes:
 
     async def _other_jobs(self, guest: StoredGuest) -> list[BackupJob]:
         """Return the enabled backup jobs that run on the guest's node, and leave the guest out."""
-        answer = await self.death.today.probe.ask(
-            self.death.today.view.online, read_jobs, self.death.today.probe.api
-        )
+        answer = await self.death.today.probe.ask_cluster(self.death.today.view.online, read_jobs)
         if isinstance(answer, NoAnswer):
             return []
         others = (job for job in answer.jobs if job not in answer.of(guest.vmid))
@@ -220,9 +218,7 @@ class Causes:
 
     async def _jobs(self, guest: StoredGuest) -> list[BackupJob]:
         """Return the backup jobs that cover the guest, or none if they cannot be read."""
-        answer = await self.death.today.probe.ask(
-            self.death.today.view.online, read_jobs, self.death.today.probe.api
-        )
+        answer = await self.death.today.probe.ask_cluster(self.death.today.view.online, read_jobs)
         return [] if isinstance(answer, NoAnswer) else answer.of(guest.vmid)
 
     async def _saved_into(self, guest: StoredGuest, volume: VolumeForecast) -> str:

@@ -94,7 +94,7 @@ async def excluded_paths(
     if guest.kind != "lxc" or not backup:
         return []
     node_devices = await _devices(moment, guest)
-    jobs = await moment.probe.ask(moment.death.today.view.online, read_jobs, moment.probe.api)
+    jobs = await moment.probe.ask_cluster(moment.death.today.view.online, read_jobs)
     if isinstance(node_devices, NoAnswer):
         return [_unread(EXCLUDE_PATH, f"/etc/vzdump.conf of {guest.node}")]
     if isinstance(jobs, NoAnswer):

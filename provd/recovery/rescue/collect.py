@@ -182,9 +182,7 @@ class RescueReader:
             for snippet in guest.config.snippets
             if not reader.has_died(snippet, reader.node)
         )
-        if isinstance(
-            offers := await reader.probe.ask(nodes, read_offers, snippets, reader.probe.api), NoAnswer
-        ):
+        if isinstance(offers := await reader.probe.ask_cluster(nodes, read_offers, snippets), NoAnswer):
             return offers
         # Other paths are never taken along, and probing one on a dead share would hang.
         paths = {

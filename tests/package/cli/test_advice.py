@@ -202,7 +202,7 @@ def test_a_flag_in_a_message_of_a_command_exists_there() -> None:
 
 def test_a_flag_in_the_manual_or_on_a_page_exists_on_a_command_or_a_script() -> None:
     scripts = [file for file in ROOT.glob("deploy/*") if file.is_file() and file.suffix in ("", ".sh")]
-    scripts.append(ROOT / "tests/scenarios/compat/record.py")
+    scripts += [ROOT / "tests/scenarios/compat/record.py", *ROOT.glob("tests/benchmarks/*.py")]
     of_scripts = {flag for file in scripts for flag in re.findall(FLAG, file.read_text())}
     wrong = [
         f"{text.file}:{text.line}: {flag}"

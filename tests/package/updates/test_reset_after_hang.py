@@ -9,7 +9,7 @@ from deploy.lab.machine.kernels import FIRST_KERNEL, NEW_KERNEL
 from package.operations.step_lab import context_on
 from package.provisioning.preflight.rebuild_facts import cluster
 from provd.baremetal.pxe.start_machine import NetworkStart
-from provd.domain.baremetal.power import PowerAction, PowerState
+from provd.domain.baremetal.power import PowerAction, PowerFailed, PowerState
 from provd.domain.errors import ClusterFailed, DeadlinePassed
 from provd.domain.updates.packages import Running
 from provd.store.updates import pending
@@ -18,7 +18,7 @@ from provd.updates.kernel_trial import Trial, TrialState
 from provd.updates.steps import reboot
 
 
-async def hang(parts, monkeypatch, mock_clock, *, has_one_time_entry, is_online=False):
+async def hang(parts, monkeypatch, mock_clock, *, has_one_time_entry, is_online=False, failure=None):
     """Let pve1 try a new kernel, and never answer. Return the orders to its power control, and the advice."""
     context = await context_on(parts, None)
     admin = context.services.admin
@@ -28,6 +28,7 @@ async def hang(parts, monkeypatch, mock_clock, *, has_one_time_entry, is_online=
     admin.ask.side_effect = ClusterFailed("no response")
     power.drivers = Mock(return_value=[Mock()])
     power.state.return_value = PowerState.ON
+    power.send.side_effect = failure
     trial = Trial(
         state=TrialState.ARMED, new_kernel=NEW_KERNEL, old_kernel=FIRST_KERNEL, reset_helps=has_one_time_entry
     )
@@ -65,3 +66,9 @@ async def test_with_a_one_time_entry_the_node_is_reset_once(parts, monkeypatch, 
 async def test_a_node_that_the_others_see_online_is_not_reset(parts, monkeypatch, mock_clock):
     orders, _ = await hang(parts, monkeypatch, mock_clock, has_one_time_entry=True, is_online=True)
     assert orders == []
+
+
+async def test_a_reset_that_may_have_failed_is_not_repeated(parts, monkeypatch, mock_clock):
+    failure = PowerFailed("no reply")
+    orders, _ = await hang(parts, monkeypatch, mock_clock, has_one_time_entry=True, failure=failure)
+    assert orders == [PowerAction.RESET]

@@ -501,3 +501,13 @@ async def test_a_discovered_machine_takes_the_place_of_the_node(tmp_path):
         _, shown = await terminal.run("host show pve1")
         assert machine.mac in shown
         assert "CT 100 (wiki) running" in shown
+
+
+async def test_the_next_step_has_no_plan_of_a_replacement_with_a_wrong_password(tmp_path):
+    async with after_death(tmp_path, CONTROL) as terminal:
+        world = terminal.site.world
+        path = f"/api/hosts/{(await terminal.read('host show pve1'))['id']}/recovery/check"
+        for password, has_plan in (("wrong", False), (world.password, True)):
+            answer = await world.call("POST", path, {"replace": {"cluster_password": password}})
+            assert (answer["replacement"] is not None) is has_plan
+        assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0

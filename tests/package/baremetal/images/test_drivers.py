@@ -59,6 +59,12 @@ def test_needs_the_package_of_the_same_kernel(tmp_path: Path) -> None:
     assert drivers_in(sound) is None
 
 
+def test_a_name_above_the_limit_is_not_unpacked(tmp_path):
+    iso = iso_with(tmp_path / "iso", package(f"./{'a' * 100_000}", b"a module", "gz"))
+    with pytest.raises(BadImage, match="header above the limit of 64 KiB"):
+        drivers_in(iso)
+
+
 def test_a_driver_above_the_limit_is_not_unpacked(tmp_path):
     iso = iso_with(tmp_path / "iso", package(CARD, bytes(LARGEST_MEMBER + 1), "gz"))
     tracemalloc.start()

@@ -43,6 +43,7 @@ class WebServer:
     port: int = 0
     status: int = 200
     answer: bytes = b"{}"
+    headers: dict[str, str] = field(factory=dict)
     tls: ssl.SSLContext | None = None
     refuses: Callable[[Request], bool] = lambda _: False
     """Such a request gets the status 400, and is not kept."""
@@ -65,6 +66,8 @@ class WebServer:
                 receiver.requests.put(request)
                 self.send_response(receiver.status)
                 self.send_header("Content-Length", str(len(receiver.answer)))
+                for name, value in receiver.headers.items():
+                    self.send_header(name, value)
                 self.end_headers()
                 self.wfile.write(receiver.answer)
 

@@ -1,5 +1,7 @@
 """apprise trusts the same certificates as the rest of provd, and keeps to the limits of a service."""
 
+import gzip
+
 import pytest
 from attrs import evolve
 
@@ -7,6 +9,7 @@ from package.monitoring.notifications.receivers import WebServer
 from provd.domain.errors import NotificationFailed
 from provd.domain.text.secrets import Secret
 from provd.monitoring.notifications.apprise_client import send
+from provd.monitoring.notifications.apprise_process import MOST_MEMORY
 from provd.monitoring.notifications.messages import TEST
 from provd.system.http.certificate import own_certificate, server_context
 
@@ -33,3 +36,11 @@ async def test_a_message_that_is_too_long_for_its_service_arrives_in_parts():
         await send(Secret(f"mmost://127.0.0.1:{chat.port}/token"), evolve(TEST, text="\n".join(lines)))
     parts = [request.json["text"] for request in chat.requests.queue]
     assert all(sum(line in part for part in parts) == 1 for line in lines)
+
+
+async def test_a_reply_that_unpacks_to_more_than_the_memory_limit_fails_the_message():
+    packed = gzip.compress(bytes(16 << 20)) * (2 * MOST_MEMORY >> 24)
+    chat = WebServer(answer=packed, headers={"Content-Encoding": "gzip"})
+    with chat.up(), pytest.raises(NotificationFailed):
+        await send(Secret(f"mmost://127.0.0.1:{chat.port}/token"), TEST)
+    assert chat.requests.qsize() == 1

@@ -9,6 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
+from attrs import evolve
 
 from deploy.lab.vm_lab.iso import requirements
 from deploy.lab.vm_lab.iso.errors import EXPECTED, Failed, cause_of
@@ -87,7 +88,8 @@ def test_the_script_passes_on_its_options_and_directory(tmp_path):
     assert f"{tmp_path}/missing.iso is no file" in done.stderr
 
 
-def test_the_workflow_tries_both_releases_each_week_and_blocks_nothing(tmp_path):
+@pytest.mark.parametrize("mirror", ["", "http://127.0.0.1:9/iso"])
+def test_the_workflow_tries_both_releases_each_week_and_blocks_nothing(tmp_path, mirror):
     workflow = yaml.safe_load((CHECKOUT / ".github/workflows/provd.yaml").read_text())
     job = workflow["jobs"]["iso"]
     assert "'schedule'" in job["if"]
@@ -96,9 +98,13 @@ def test_the_workflow_tries_both_releases_each_week_and_blocks_nothing(tmp_path)
     *_, trial, upload = job["steps"]
     for release in ("9", "8"):
         assert release in job["strategy"]["matrix"]["release"]
-        arguments = trial["run"].replace("${{ matrix.release }}", release).split()[1:]
+        line = trial["run"].replace("${{ matrix.release }}", release).replace("deploy/try", "echo")
+        arguments = subprocess.check_output(
+            ["/bin/sh", "-c", line], env={"MIRROR": mirror}, text=True
+        ).split()
         evidence = tmp_path / upload["with"]["path"]
         expected = Options(source=Release(release), rebuild=True, once=True, evidence=evidence)
+        expected = evolve(expected, mirror=mirror) if mirror else expected
         assert parse_options(arguments, {}, tmp_path) == expected
     assert upload["if"].startswith("always()")
 
