@@ -55,8 +55,11 @@ class HttpDriver(StepDriver):
             response = await _while_busy(partial(self._send, client, method, url, body))
         if not response.is_success:
             kind = ReplyLost if response.is_server_error else PowerFailed
-            raise kind(f"{self.settings.name} answered {response.status_code} {response.reason_phrase}")
+            raise kind(self._answered(response))
         return response
+
+    def _answered(self, response: Response) -> str:
+        return f"{self.settings.name} answered {response.status_code} {response.reason_phrase}"
 
     async def _ask_for_login(self, client: AsyncClient, url: str) -> None:
         """Find out whether the device wants Digest authentication, because Basic reveals the password.
@@ -69,6 +72,8 @@ class HttpDriver(StepDriver):
         if origin_of(state) == origin_of(url):
             digest = DigestAuth(self.settings.username, self.password.reveal())
             response = await _while_busy(partial(request_with_digest, client, "GET", state, digest))
+            if response.is_server_error or response.status_code == HTTPStatus.TOO_MANY_REQUESTS:
+                raise PowerFailed(self._answered(response))
             self._digest = digest if "Authorization" in response.request.headers else None
             self._knows_login = True
 

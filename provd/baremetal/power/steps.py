@@ -11,6 +11,7 @@ from provd.baremetal.power.driver import Driver
 from provd.domain.baremetal.power import (
     Commands,
     DriverSettings,
+    Fence,
     HttpCalls,
     NotSupported,
     PowerFailed,
@@ -40,7 +41,11 @@ async def power_cycle(driver: Driver, settings: DriverSettings) -> None:
             doubt = exc
         if doubt is not None and not isinstance(doubt, ReplyLost):
             is_refused = True
-            if await _state(driver, settings) is not PowerState.OFF:
+            state = await _state(driver, settings)
+            # A program can fail after it has cut the power. A fence agent's `on` never presses a button.
+            if state is PowerState.UNKNOWN and isinstance(settings, Commands):
+                raise PowerFailed(f"{doubt}. {MAY_BE_OFF}")
+            if state is PowerState.ON or (state is PowerState.UNKNOWN and not isinstance(settings, Fence)):
                 raise doubt
             is_refused = False
         if settings.reports_state:

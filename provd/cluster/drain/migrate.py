@@ -94,6 +94,7 @@ class GuestMigration:
             return placements
 
         refusals: dict[tuple[int, str], str] = {}
+        started: set[int] = set()
         # A move can take hours, so the rest is planned again after each one.
         with reusing_preconditions() as known:
             while placements := await afresh_if_refused(plan_the_rest):
@@ -114,6 +115,9 @@ class GuestMigration:
                     await remember(guest, target)
                 elif await has_stayed(guest):
                     known.forget()
+                    if leave.HAS_STARTED in failure and guest.vmid not in started:
+                        started.add(guest.vmid)
+                        continue
                     refusals[guest.vmid, target] = failure
                     message = f"{guest.label} could not migrate to {target}: {failure}"
                     await context.report(Event.GUEST_MOVES, message, Level.WARNING)

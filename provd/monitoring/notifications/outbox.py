@@ -63,7 +63,8 @@ class Outbox:
         _, newest = read(activity.bounds)
         rows = read(lambda db: activity.with_events(db, start, events, ROWS_AT_ONCE))
         self.check_for_gap()
-        is_behind = self.progress.is_behind
+        if is_behind := self.progress.is_behind:  # A copy that looks ahead must give a problem the same time.
+            self._behind_since = self._behind_since or at
         lines: list[Activity] = []
         expired = 0
         last_id = start

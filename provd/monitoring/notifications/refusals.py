@@ -25,6 +25,8 @@ class Overtaker:
     deliver: Callable[[Batch], Awaitable[None]]
     _delivered: set[str] = Factory(set)
     _overtaken: Counter[str] = Factory(Counter)
+    _refused: set[str] = Factory(set)
+    """The later events that are not offered again until all others have been."""
 
     def is_delivered(self, batch: Batch) -> bool:
         """Whether this batch has overtaken another one."""
@@ -38,6 +40,7 @@ class Overtaker:
         self.outbox.remove(batch)
         for key in map(_key, batch.lines):
             self._delivered.discard(key)
+            self._refused.discard(key)
             del self._overtaken[key]
 
     async def overtake(self, stuck: Batch, standing: Standing) -> bool:
@@ -47,21 +50,27 @@ class Overtaker:
         """
         ahead = copy(self.outbox)
         refused = [later := stuck]
-        while len(refused) <= MOST_OFFERS:
+        offers = 0
+        while offers < MOST_OFFERS:
             await trio.lowlevel.checkpoint()
             ahead.remove(later)
             later = ahead.next(standing)
             if not later.lines and later.is_last:
+                self._refused.clear()
                 break
-            if later.lines and not self.is_delivered(later):
+            if not later.lines or self.is_delivered(later):
+                continue
+            if (key := _key(later.lines[0])) not in self._refused:
+                offers += 1
                 try:
                     await self.deliver(later)
                 except EventRefused:
-                    refused.append(later)
+                    self._refused.add(key)
                 else:
-                    self._delivered.add(_key(later.lines[0]))
+                    self._delivered.add(key)
                     self._overtaken.update(_key(batch.lines[0]) for batch in refused)
                     return True
+            refused.append(later)
         return False
 
 

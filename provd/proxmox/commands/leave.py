@@ -70,8 +70,9 @@ _BOOT_FROM_NETWORK = _NETWORK_ENTRY + '[ -z "$entry" ] || efibootmgr -q -n "$ent
 # the end, since a program that writes to a closed connection dies, and another attempt waits for this one.
 # For services of HA, `qm migrate` and `pct migrate` only send a request to HA.
 # $6 is `live`, `stopped`, or the seconds for a shutdown. Reading the status costs seconds, and is rarely
-# needed: Proxmox VE moves a VM that has stopped offline, and says so if one has started.
+# needed: Proxmox VE moves a VM that has stopped offline, and refuses one that has started.
 # `--force` is for the devices of a stopped VM. A running one would ignore its replication with it.
+# Proxmox's programs exit with the last errno, which must not be taken for `STILL_RUNS`.
 _MIGRATE = """\
 program="$1" kind="$2" vmid="$3" node="$4" target="$5" way="$6" shares="$7"
 shift 7
@@ -85,20 +86,16 @@ start() {
     pvesh get "/nodes/$1/$kind/$vmid/status/current" --output-format json | grep -q '"status":"running"'
 }
 is_stopped() { [ "$("$program" status "$vmid")" = "status: stopped" ]; }
-migrate_live() { "$program" migrate "$vmid" "$target" --online 1 --with-local-disks 1 "$@"; }
 migrate_stopped() {
     [ "$kind" = lxc ] || set -- "$@" --force 1
-    "$program" migrate "$vmid" "$target" "$@"
+    "$program" migrate "$vmid" "$target" "$@" || return 1
 }
 migrate() {
     ls "${PROVD_ROOT:-}/etc/pve/nodes/$node"/*/"$vmid.conf" >/dev/null || return 0
     if [ "$way" = live ]; then
-        migrate_live "$@"
+        "$program" migrate "$vmid" "$target" --online 1 --with-local-disks 1 "$@" || return 1
     elif [ "$way" = stopped ]; then
-        offline="$(migrate_stopped "$@" 2>&1)" && return
-        case "$offline" in *"running VM without --online"*) migrate_live "$@"; return ;; esac
-        echo "$offline"
-        return 1
+        migrate_stopped "$@"
     elif [ "$kind" = qemu ] && is_stopped; then
         migrate_stopped "$@"
     elif ! stopping="$("$program" shutdown "$vmid" --timeout "$way" 2>&1)"; then
@@ -181,6 +178,8 @@ for _ in $(seq 30); do
 done
 """
 
+HAS_STARTED = "running VM without --online"
+"""Proxmox VE's refusal for a VM that was planned as stopped. A live migration needs other checks."""
 NOT_RESTARTED = "it does not run any more"
 """In the output of `migrate_command`: the guest was shut down, and starts nowhere."""
 

@@ -147,7 +147,7 @@ class Probe:
     async def ask_cluster(
         self, nodes: Sequence[str], read: Callable[..., Awaitable[T]], *arguments: Hashable
     ) -> T | NoAnswer:
-        """Like `ask`, for a query whose last argument is the `ApiReader` that may answer instead of a node."""
+        """Like `ask`, for a query whose last argument is an `ApiReader` that may answer instead."""
         return await self.ask(nodes, read, *arguments, self._api)
 
     def cached(self, node: str, read: Callable[..., Awaitable[T]], *arguments: Hashable) -> T | None:

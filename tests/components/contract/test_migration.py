@@ -1,7 +1,8 @@
 """Where the data of a guest is after a migration."""
 
 from components.contract.scratch import SIZE
-from provd.proxmox.commands.leave import migrate_command
+from provd.cluster.drain.migrate import errors_in
+from provd.proxmox.commands.leave import HAS_STARTED, migrate_command
 from provd.proxmox.read.guests import is_running
 from provd.proxmox.read.placement.migrations import read_migrations
 
@@ -65,12 +66,14 @@ async def test_a_machine_that_has_stopped_since_the_plan_moves_offline(pve, scra
     assert not await is_running(two.run, "qemu", scratch.vmid)
 
 
-async def test_a_machine_that_has_started_since_the_plan_moves_live(pve, scratch):
+async def test_a_machine_that_has_started_since_the_plan_stays(pve, scratch):
     one, two, _ = pve.nodes
     await scratch.machine(f"--scsi0 {pve.shared}:{SIZE}")
     await one.output(f"qm start {scratch.vmid}")
-    await one.output(migrate_command(await scratch.guest(), two.name, shutdown=None))
-    assert await is_running(two.run, "qemu", scratch.vmid)
+    done = await one.run(migrate_command(await scratch.guest(), two.name, shutdown=None))
+    assert done.exit_status == 1
+    assert HAS_STARTED in errors_in(done.stdout)
+    assert await is_running(one.run, "qemu", scratch.vmid)
 
 
 async def test_a_container_that_has_stopped_since_the_plan_is_not_started(pve, scratch):

@@ -99,3 +99,23 @@ async def test_a_guest_returns_whose_storage_was_enabled_while_others_returned(t
                 state.storages[-1].nodes = []
         await world.until_over(operation)
         assert [guest.node for guest in world.cluster.read().guests] == ["pve3", "pve3"]
+
+
+async def test_a_machine_that_starts_just_before_its_migration_is_planned_again(tmp_path):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], _):
+        with world.cluster.edit() as state:
+            machines(state, [100])
+            state.guests[0].status = "stopped"
+        async with held([machine.root], "qm", "migrate*") as migrating:
+            operation = await world.call("POST", "/api/hosts/1/maintenance", {}, expect=202)
+            await migrating()
+            with world.cluster.edit() as state:
+                state.guests[0].status = "running"
+        ended = await world.until_over(operation)
+        assert ended["outcome"] == "done"
+        moves = [line for line in await world.messages(ended) if "VM 100" in line and "migrat" in line]
+        assert len(moves) == 2
+        assert moves[0] == moves[1]
+        assert [(guest.node != "pve3", guest.status) for guest in world.cluster.read().guests] == [
+            (True, "running")
+        ]

@@ -229,6 +229,30 @@ async def test_after_a_lost_reply_each_order_of_a_reset_was_sent_once(control, l
         assert plug.orders == ["power 0", "power 1"]
 
 
+async def test_a_command_whose_off_fails_says_that_the_machine_may_be_off(control):
+    commands = {"driver": "command", "on": ["/bin/true"], "off": ["/bin/false"]}
+    with pytest.raises(PowerFailed, match="may have left the machine off"):
+        await control(commands).act(PowerAction.RESET)
+
+
+async def test_a_fence_agent_whose_off_fails_without_a_state_switches_on(control, tmp_path, monkeypatch):
+    agent = tmp_path / "fence_strip"
+    agent.write_text(f'#!/bin/sh\nread -r line; echo "$line" >>{tmp_path}/log; [ "$line" = action=on ]\n')
+    agent.chmod(0o755)
+    monkeypatch.setattr(programs, "SEARCHED", f"{tmp_path}:{programs.SEARCHED}")
+    with pytest.raises(PowerFailed):
+        await control({"driver": "fence", "agent": agent.name, "address": "127.0.0.1"}).act(PowerAction.RESET)
+    assert "action=on" in (tmp_path / "log").read_text().partition("action=off")[2]
+
+
+async def test_a_plug_that_stays_busy_gets_no_password(control):
+    with Shelly() as plug:
+        plug.busy = ["id=0"] * 4
+        with pytest.raises(PowerFailed, match="429"):
+            await control(plug.settings).act(PowerAction.ON)
+        assert "Basic" not in plug.logins
+
+
 async def test_a_cancelled_reset_switches_the_plug_on_again(control, monkeypatch):
     async def cancel(*_):
         scope.cancel()

@@ -197,6 +197,16 @@ async def test_an_event_that_a_webhook_always_refuses_holds_no_other_back(tmp_pa
 
 
 @pytest.mark.usefixtures("no_pauses")
+async def test_an_event_overtakes_more_refused_ones_than_one_attempt_offers(tmp_path):
+    hook = WebServer(refuses=lambda request: request.json["data"]["hostname"] != "pve25")
+    with hook.up():
+        target = {"webhook": f"http://127.0.0.1:{hook.port}/", "secret": SECRET}
+        async with provd_with(tmp_path, program=target) as parts:
+            await ends(parts, *[await register(parts, f"pve{n}", n) for n in range(1, 26)])
+            assert (await hook.received()).json["data"]["hostname"] == "pve25"
+
+
+@pytest.mark.usefixtures("no_pauses")
 async def test_a_webhook_that_takes_one_event_during_an_outage_loses_none(tmp_path):
     attempts = count()
     hook = WebServer(refuses=lambda _: (number := next(attempts)) < 20 and number != 8)
