@@ -17,6 +17,13 @@ def zone_named(name: str | None) -> tzinfo | None:
     return None
 
 
+def missing_zone(name: str | None) -> str:
+    """Return an error if this machine does not know the time zone with this name, or else an empty text."""
+    if name is None or zone_named(name):
+        return ""
+    return f"provd's machine does not know the time zone {name}. Run `apt install tzdata` there"
+
+
 def local_zone_name(at: datetime) -> str | None:
     """Return the name of a time zone whose offsets match this machine's for the year after `at`, or None."""
     days = [(at + timedelta(days=number)).astimezone() for number in range(366)]

@@ -37,6 +37,7 @@ from provd.domain.updates.rollout import (
     title_of,
 )
 from provd.domain.updates.schedule import HOW_TO_RESUME, RunResult, keeps_running
+from provd.domain.updates.zones import parse_zone
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import BlockedByChecks, PreflightReport
 from provd.provisioning.rebuild.start import check_selection
@@ -47,6 +48,7 @@ from provd.store.database import Db, now
 from provd.store.host_changes import AppState, Change
 from provd.store.updates import pending, rollouts, schedule
 from provd.system.polling import Pauses
+from provd.system.time_zone import local_zone_name, missing_zone
 from provd.updates import rollout_checks
 from provd.updates.pending import AT_ONCE
 from provd.updates.start import ClusterRestartRequest, ClusterUpdateRequest
@@ -75,6 +77,8 @@ class RenewalRequest:
     """Allow provd to shut down guests that cannot migrate live, to move them and to start them again."""
     window: Annotated[Window, Window.parse] | None = None
     """Start rebuilds only between these times."""
+    timezone: Annotated[str, parse_zone] | None = None
+    """That of `window`, like `Europe/Vienna`. Default: that of provd's machine."""
     restore: Restore | None = None
     """What each node gets back. Default: `everything`, or the choice of a rebuild that is not complete."""
     keep_root_password: bool | None = None
@@ -148,6 +152,8 @@ class Rollouts:
         """
         if self.passwords.must_be_entered:
             raise Conflict("provd has no stored credentials for a cluster: run `provd cluster connect`")
+        if request.window and (problem := missing_zone(request.timezone)):
+            raise Conflict(problem)
         with one_dry_run():  # Each host is checked again when its operation starts.
             survey = await self.survey()
             return await self._check_each(self._in_order(survey, request, kind), request, kind, scheduled)
@@ -205,6 +211,7 @@ class Rollouts:
         for report, _ in checked:
             report.raise_if_blocked()
         troubles = frozenset(trouble.key for trouble in rollout_checks.troubles(await self.survey()))
+        timezone = (request.timezone or local_zone_name(now())) if request.window else None
 
         def write(change: Change) -> None:
             if scheduled is not None:
@@ -217,6 +224,7 @@ class Rollouts:
                 restart_hosts=request.restart_hosts,
                 shut_down_guests=request.shut_down_guests,
                 window=request.window,
+                timezone=timezone,
                 restore=request.restore,
                 keep_root_password=request.keep_root_password,
                 accept_untested=request.accept_untested,
@@ -317,7 +325,7 @@ class Rollouts:
             rollout = self.latest
             seconds = inf
             troubles = list[rollout_checks.Trouble]()
-            match next_step(rollout, now().astimezone()) if rollout is not None else Wait():
+            match next_step(rollout, now()) if rollout is not None else Wait():
                 case Wait(until) if until is not None:
                     seconds = max(0.0, (until - now()).total_seconds())
                 case Pause() as why:
@@ -364,11 +372,16 @@ class Rollouts:
             survey = await self.survey()
         except ClusterFailed as exc:
             return [rollout_checks.Trouble("", str(exc).removesuffix("."), "Run `provd cluster check`")]
-        if (rollout := self.latest) and rollout.window and (doubt := await self.clock_doubt()):
+        rollout = self.latest
+        if (
+            rollout
+            and rollout.window
+            and (doubt := missing_zone(rollout.timezone) or await self.clock_doubt())
+        ):
             return [rollout_checks.Trouble("", doubt, "Run `provd doctor`")]
         async with self._starting:
             rollout = self.latest
-            if rollout is None or next_step(rollout, now().astimezone()) != Rebuild(node):
+            if rollout is None or next_step(rollout, now()) != Rebuild(node):
                 return []
             unfinished = self.app_state.store.read(lambda db: unfinished_steps.steps(db, node.host_id))
             if worse := rollout_checks.new_troubles(survey, rollout.accepted_troubles, node, unfinished):

@@ -39,7 +39,7 @@ from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import node_readings
 from provd.store.updates import rollouts
 from provd.store.updates import schedule as stored
-from provd.system.time_zone import local_zone_name, zone_named
+from provd.system.time_zone import local_zone_name, missing_zone, zone_named
 from provd.updates.pending import PendingUpdates
 from provd.updates.rollout import Rollouts, Scheduled
 from provd.updates.start import ClusterUpdateRequest
@@ -109,7 +109,7 @@ class UpdateScheduler:
         It starts nothing now: a window that is open is skipped. A suspended schedule stays suspended.
         """
         schedule = evolve(schedule, timezone=schedule.timezone or self.app_state.store.read(self.zone_name))
-        if problem := _unknown_zone(schedule):
+        if problem := missing_zone(schedule.timezone):
             raise Conflict(problem)
 
         def write(change: Change) -> None:
@@ -193,7 +193,7 @@ class UpdateScheduler:
         A doubt is recorded once and followed by a sleep. It uses up no window, because the real one may still
         come.
         """
-        if doubt := _unknown_zone(schedule) or await self.rollout_runner.clock_doubt():
+        if doubt := missing_zone(schedule.timezone) or await self.rollout_runner.clock_doubt():
             doubted = evolve(opening, name=f"{opening.name} in doubt")
             if doubted.name not in self.app_state.store.read(stored.used):
                 await self._record(schedule, doubted, RunResult.NOT_STARTED, f"{NOT_STARTED}: {doubt}")
@@ -253,6 +253,7 @@ class UpdateScheduler:
         """
         request = ClusterUpdateRequest(
             window=schedule.window,
+            timezone=schedule.timezone,
             restart_guests=schedule.restart_guests,
             shut_down_guests=schedule.shut_down_guests,
             restart_hosts=schedule.restart_hosts,
@@ -330,13 +331,6 @@ def _why_missed(window: Opening, db: Db) -> str:
         return f"no update started in the window of {window.name}"
     run = stored.run_in(db, window)
     return "" if run is None or run.result in (RunResult.DONE, RunResult.UP_TO_DATE) else run.message
-
-
-def _unknown_zone(schedule: Schedule) -> str:
-    """Return an error if this machine does not know the schedule's time zone, or else an empty text."""
-    if schedule.timezone is None or zone_named(schedule.timezone):
-        return ""
-    return f"provd's machine does not know the time zone {schedule.timezone}. Run `apt install tzdata` there"
 
 
 def _note_change(change: Change, message: str) -> None:

@@ -10,6 +10,7 @@ from provd.domain.hosts import HostId
 from provd.domain.operations import Guests, Kind, Operation, Safeguards
 from provd.domain.provisioning.restore import Restore
 from provd.domain.updates.rollout import NodeOptions, Rollout, Window
+from provd.domain.updates.zones import parse_zone
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
@@ -48,6 +49,8 @@ class ClusterRestartRequest(GuestRequest):
     """Rebooted in this order. Default: all nodes that are registered."""
     window: Annotated[Window, Window.parse] | None = None
     """Start with a node only between these times."""
+    timezone: Annotated[str, parse_zone] | None = None
+    """That of `window`, like `Europe/Vienna`. Default: that of provd's machine."""
 
     @property
     def restart_hosts(self) -> bool:
@@ -76,6 +79,8 @@ class ClusterUpdateRequest(UpdateRequest):
     """Updated in this order. Default: all nodes that are registered."""
     window: Annotated[Window, Window.parse] | None = None
     """Start updates only between these times."""
+    timezone: Annotated[str, parse_zone] | None = None
+    """That of `window`, like `Europe/Vienna`. Default: that of provd's machine."""
 
     @property
     def restore(self) -> Restore:

@@ -1,6 +1,8 @@
 """Sends saved files as a download, piece by piece."""
 
+import re
 from collections.abc import AsyncIterator
+from urllib.parse import quote
 
 from quart import Response, request
 from quart.wrappers.response import ResponseBody
@@ -23,12 +25,11 @@ class _Body(ResponseBody):
 
 
 def streamed(pieces: AsyncIterator[bytes], content_type: str, name: str) -> Response:
-    """Return a response that streams `pieces` as a file download called `name`, without a time limit.
-
-    `name` must be safe in a header.
-    """
+    """Return a response that streams `pieces` as a file download called `name`, without a time limit."""
     # Quart also calls the handler for HEAD.
     response = Response(_Body(pieces) if request.method == "GET" else b"", content_type=content_type)
-    response.headers["Content-Disposition"] = f'attachment; filename="{name}"'
+    plain = re.sub(r"[^A-Za-z0-9._+ -]", "_", name)
+    exact = f"; filename*=UTF-8''{quote(name, safe='', errors='replace')}" if plain != name else ""
+    response.headers["Content-Disposition"] = f'attachment; filename="{plain}"{exact}'
     response.timeout = None
     return response

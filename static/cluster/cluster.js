@@ -2,6 +2,7 @@
 
 import "./rollout.js";
 import { call, fragment, post } from "../common/api.js";
+import { timeWindow } from "../common/clock.js";
 import { wireForm } from "../common/forms.js";
 import { merge, refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
@@ -22,9 +23,9 @@ wireForm("create-form", ({ name, subscription, test_minutes: minutes }) => {
   const fields = { name, subscription: Boolean(subscription), test_minutes: Number(minutes) };
   return check("/api/cluster/create", "create-form", fields, () => location.assign("/"));
 });
-wireForm("renew-form", ({ window, restore, restart_guests, keep_root_password }) => {
+wireForm("renew-form", ({ restore, restart_guests, keep_root_password, ...more }) => {
   const accepted = [...byId("checked").querySelectorAll("[name=accept_untested]:checked")].map(({ value }) => value);
-  const fields = { window, restore, restart_guests: Boolean(restart_guests), keep_root_password: keep_root_password ? undefined : false, accept_untested: accepted };
+  const fields = { ...timeWindow(more), restore, restart_guests: Boolean(restart_guests), keep_root_password: keep_root_password ? undefined : false, accept_untested: accepted };
   return check("/api/cluster/renewal", "renew-form", fields, refresh);
 });
 wireForm("confirm-form", () => confirmed());

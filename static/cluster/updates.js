@@ -2,6 +2,7 @@
 
 import { post } from "../common/api.js";
 import { wireChecked } from "../common/checked.js";
+import { timeWindow } from "../common/clock.js";
 import { selected, wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
@@ -31,7 +32,7 @@ export function wireClusterUpdates() {
     const request = (fields) => ({
       ...choices(fields),
       hosts: selected(fields, "host-").map(Number),
-      window: fields.window.trim() || undefined,
+      ...timeWindow(fields),
     });
     wireChecked(name, `/api/cluster/${name}`, request, () => {
       byId(`${name}-dialog`).close();

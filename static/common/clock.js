@@ -4,6 +4,7 @@
 //   data-due                 the time left
 //   data-begun               estimated progress (with data-before and data-usual in seconds)
 //   data-moment              the time in `datetime`: "ago", "day", "minute", "clock" (with seconds) or "full" (with the date)
+//   data-own-zone            the reader's time zone, as the placeholder of a field
 
 import { duration, pace } from "./durations.js";
 
@@ -17,6 +18,11 @@ const day = new Intl.DateTimeFormat([], { day: "numeric", month: "short", hour: 
 const thisYear = new Intl.DateTimeFormat([], { day: "numeric", month: "short" });
 const otherYear = new Intl.DateTimeFormat([], { dateStyle: "medium" });
 const full = new Intl.DateTimeFormat([], { dateStyle: "medium", timeStyle: "medium", hourCycle: "h23" });
+
+const ownZone = full.resolvedOptions().timeZone;
+
+// The fields of a request for the time window in a form, if it has one.
+export const timeWindow = ({ window, timezone }) => window.trim() ? { window, timezone: timezone.trim() || ownZone } : {};
 
 export const now = () => Date.now() + ahead;
 
@@ -66,6 +72,7 @@ export function tick(root = document) {
   root.querySelectorAll("[data-due]").forEach(showDue);
   root.querySelectorAll("[data-begun]").forEach(showPace);
   root.querySelectorAll("[data-moment]").forEach(showMoment);
+  for (const field of root.querySelectorAll("[data-own-zone]:not([placeholder])")) field.placeholder = ownZone;
 }
 
 tick();

@@ -1,6 +1,7 @@
 // Sets, resumes and turns off the schedule of updates.
 
 import { call, post } from "../common/api.js";
+import { timeWindow } from "../common/clock.js";
 import { wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
@@ -10,7 +11,7 @@ const OPTIONS = ["restart_hosts", "restart_guests", "shut_down_guests"];
 
 wireForm("schedule-form", async (fields) => {
   const options = Object.fromEntries(OPTIONS.map((name) => [name, name in fields]));
-  await call("PUT", PATH, { ...fields, ...options, timezone: fields.timezone || null });
+  await call("PUT", PATH, { ...fields, ...options, ...timeWindow(fields) });
   byId("schedule-dialog").close();
   await refresh();
 });

@@ -34,6 +34,7 @@ from provd.cli.provisioning.restore_preview import (
 )
 from provd.cli.tree.grouped_help import CLUSTER_JOBS, SectionedGroup
 from provd.cli.updates.rollout import ROLLOUT, finish_rollout, hosts_to_erase, print_rollout
+from provd.cli.updates.window import window_fields, window_options
 
 
 @click.group(cls=SectionedGroup, jobs=CLUSTER_JOBS)
@@ -118,7 +119,7 @@ def _convert_standalone_node(client: Client, name: str, dry_run: bool, yes: bool
 @restore_option
 @keep_password_option
 @untested_option
-@click.option("--between", "window", metavar="22:00-06:00", help="Start rebuilds only between these times.")
+@window_options
 @verbose_option
 @operation_options
 @output_option
@@ -131,6 +132,7 @@ def renew(
     keep_root_password: bool | None,
     accept_untested: tuple[str, ...],
     window: str | None,
+    timezone: str | None,
     verbose: bool,
     dry_run: bool,
     waits: bool,
@@ -145,7 +147,7 @@ def renew(
     request = {
         "hosts": [client.host(host)["id"] for host in hosts] or None,
         "restart_guests": restart_guests,
-        "window": window,
+        **window_fields(window, timezone),
     }
     if keep_root_password is None and can_ask(yes) and not dry_run:
         question = "Keep the root passwords that provd has not installed?"

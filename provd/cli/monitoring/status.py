@@ -16,6 +16,7 @@ from provd.cli.output import (
     print_json,
     print_table,
 )
+from provd.cli.updates.rollout import wait_reason
 from provd.cli.words import kind_of, named_state, styled_health
 from provd.domain.text.wording import duration
 
@@ -113,5 +114,6 @@ def pending_words(node: views.NodeHealthView) -> str:
 def describe_rollout(rollout: views.RenewalView) -> str:
     """Sum up a rollout, like `rebuild: pve1 done, pve2 running, pve3 waiting`, and why it pauses or waits."""
     hosts = ", ".join(f"{host['hostname']} {host['state']}" for host in rollout["hosts"])
-    reasons = [f"{key.capitalize()}: {rollout[key]}" for key in ("paused", "waiting") if rollout.get(key)]
+    delays = {"Paused": rollout["paused"], "Waiting": wait_reason(rollout)}
+    reasons = [f"{title}: {reason}" for title, reason in delays.items() if reason]
     return ". ".join([f"{rollout['kind']}: {hosts}", *reasons])

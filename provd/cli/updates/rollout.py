@@ -10,6 +10,7 @@ from provd.cli.errors import EXIT_INTERRUPTED, Failed, TimedOut, Unfinished
 from provd.cli.follow import RETRY_SECONDS, check_outcome, reconnecting, unfinished_message
 from provd.cli.output import minute, print_json, print_table
 from provd.cli.timeout import seconds_left, stopped_waiting
+from provd.cli.updates.window import with_zone
 from provd.cli.words import kind_of
 from provd.system import clock
 
@@ -29,15 +30,25 @@ def print_rollout(found: views.RenewalStatus, output: str) -> None:
     click.echo(f"{kind_of(rollout).capitalize()} of the cluster")
     rows = [(host["hostname"], host["state"], host["operation_id"] or "") for host in rollout["hosts"]]
     print_table(("host", "state", "operation"), rows, none="")
+    zone = rollout.get("timezone") or "provd's time zone"
     for title, text in (
         ("Paused", rollout["paused"]),
-        ("Waiting", rollout.get("waiting")),
-        ("Nodes start between", not rollout["ended_at"] and rollout["window"]),
+        ("Waiting", wait_reason(rollout)),
+        (
+            "Nodes start between",
+            not rollout["ended_at"] and rollout["window"] and f"{rollout['window']} ({zone})",
+        ),
         ("Ended", rollout["ended_at"] and minute(rollout["ended_at"])),
         ("Expected end", rollout["expected_end"] and minute(rollout["expected_end"])),
     ):
         if text:
             click.echo(f"{title}: {text}")
+
+
+def wait_reason(rollout: views.RenewalView) -> str | None:
+    """Return until when or why the next node waits, or None."""
+    until = rollout.get("waits_until")
+    return f"its window opens at {with_zone(until)}" if until else rollout.get("waiting")
 
 
 def hosts_to_erase(found: views.RenewalStatus, left_out: int | None) -> list[str]:
@@ -125,8 +136,8 @@ def _follow(client: Client, found: views.RenewalStatus) -> views.RenewalStatus:
         elif rollout["ended_at"] or rollout["paused"]:
             return found
         else:
-            if rollout.get("waiting") not in (None, reason):
-                reason = rollout["waiting"]
+            if wait_reason(rollout) not in (None, reason):
+                reason = wait_reason(rollout)
                 click.echo(f"Waiting: {reason}", err=True)
             if not seconds_left():
                 raise TimedOut(stopped_waiting())

@@ -1,13 +1,12 @@
 """The commands for scheduled updates."""
 
-from datetime import datetime
-
 import click
 
 from provd.cli import views
 from provd.cli.client import Client
-from provd.cli.output import guests_option, minute, output_option, print_fields, print_json
+from provd.cli.output import guests_option, output_option, print_fields, print_json
 from provd.cli.updates.update import no_restart_option, shut_down_option
+from provd.cli.updates.window import own_zone, with_zone
 
 PATH = "/api/cluster/update/schedule"
 WEEKDAYS = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
@@ -34,7 +33,7 @@ def show(client: Client, output: str) -> None:
 @click.argument("week", type=click.Choice(WEEKS, case_sensitive=False), metavar="WEEK")
 @click.argument("weekday", type=click.Choice(WEEKDAYS, case_sensitive=False), metavar="WEEKDAY")
 @click.option("--between", "window", metavar="22:00-06:00", required=True, help="In its time zone.")
-@click.option("--timezone", metavar="Europe/Vienna", help="Default: as before, or that of provd's machine.")
+@click.option("--timezone", metavar="Europe/Vienna", help="Default: as before, or that of this machine.")
 @guests_option
 @shut_down_option
 @no_restart_option
@@ -46,6 +45,8 @@ def set_schedule(client: Client, /, no_restart: bool, output: str, **chosen: obj
     WEEK is every, or for one run a month first, second, third, fourth or last. The window opens on WEEKDAY.
     """
     given = {name: value for name, value in chosen.items() if value is not None}
+    if "timezone" not in given and client.get(PATH, returns=views.ScheduleStatus)["schedule"] is None:
+        given["timezone"] = own_zone()
     print_schedule(
         client.request("PUT", PATH, {**given, "restart_hosts": not no_restart}, returns=views.ScheduleStatus),
         output,
@@ -86,16 +87,8 @@ def print_schedule(found: views.ScheduleStatus, output: str) -> None:
         {
             "schedule": found["summary"],
             "time zone": found["schedule"] and (found.get("zone") or found["timezone"]),
-            "next run": upcoming and _with_zone(upcoming["opens_at"]),
+            "next run": upcoming and with_zone(upcoming["opens_at"]),
             "suspended": suspended and f"{suspended['reason']} To go on: provd cluster schedule resume",
-            "last run": last and f"{_with_zone(last['at'])}  {last['message']}",
+            "last run": last and f"{with_zone(last['at'])}  {last['message']}",
         }
     )
-
-
-def _with_zone(at: str) -> str:
-    """Format a timestamp as local time with the zone's abbreviation.
-
-    The reader's time zone may differ from that of the schedule.
-    """
-    return f"{minute(at)} {datetime.fromisoformat(at).astimezone():%Z}"

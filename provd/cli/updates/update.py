@@ -25,6 +25,7 @@ from provd.cli.output import (
 )
 from provd.cli.tree.either_order import WordOrHost, word_and_host
 from provd.cli.updates.rollout import finish_rollout
+from provd.cli.updates.window import window_fields, window_options
 from provd.domain.operations import kind_words
 
 MODES = ("on", "off")
@@ -144,7 +145,7 @@ def _start_host(
 @guests_option
 @shut_down_option
 @no_restart_option
-@click.option("--between", "window", metavar="22:00-06:00", help="Start updates only between these times.")
+@window_options
 @verbose_option
 @operation_options
 @output_option
@@ -156,6 +157,7 @@ def update_cluster(
     shut_down_guests: bool,
     no_restart: bool,
     window: str | None,
+    timezone: str | None,
     dry_run: bool,
     verbose: bool,
     waits: bool,
@@ -169,7 +171,7 @@ def update_cluster(
     request = {
         **_guest_fields(restart_guests, shut_down_guests),
         "restart_hosts": not no_restart,
-        "window": window,
+        **window_fields(window, timezone),
     }
     if started := _start_cluster(client, "update", hosts, request, dry_run, verbose, yes, output):
         finish_rollout(client, started, waits, output)
@@ -179,7 +181,7 @@ def update_cluster(
 @click.argument("hosts", nargs=-1, shell_complete=complete_host)
 @guests_option
 @shut_down_option
-@click.option("--between", "window", metavar="22:00-06:00", help="Start reboots only between these times.")
+@window_options
 @verbose_option
 @operation_options
 @output_option
@@ -190,6 +192,7 @@ def restart_cluster(
     restart_guests: bool,
     shut_down_guests: bool,
     window: str | None,
+    timezone: str | None,
     dry_run: bool,
     verbose: bool,
     waits: bool,
@@ -200,7 +203,7 @@ def restart_cluster(
 
     With HOSTS, only those. `provd cluster rollout` shows the progress, and pauses, resumes or ends it.
     """
-    request = {**_guest_fields(restart_guests, shut_down_guests), "window": window}
+    request = {**_guest_fields(restart_guests, shut_down_guests), **window_fields(window, timezone)}
     if started := _start_cluster(client, "restart", hosts, request, dry_run, verbose, yes, output):
         finish_rollout(client, started, waits, output)
 

@@ -5,8 +5,9 @@ its hosts, so a restart of provd or a rebuild that the operator starts cannot co
 """
 
 import re
-from collections.abc import Sequence
-from datetime import datetime, time, timedelta
+from collections.abc import Iterator, Sequence
+from datetime import UTC, date, datetime, time, timedelta, tzinfo
+from itertools import count
 from typing import Protocol
 
 from attrs import frozen
@@ -20,7 +21,7 @@ from provd.domain.provisioning.restore import Restore
 
 @frozen
 class Window:
-    """The hours in which rebuilds may start, in provd's local time. It can include midnight."""
+    """The hours of each day in which nodes may start. It can include midnight."""
 
     start: time
     end: time
@@ -41,19 +42,25 @@ class Window:
     def __str__(self) -> str:
         return f"{self.start:%H:%M}-{self.end:%H:%M}"
 
-    def includes(self, at: datetime) -> bool:
-        """Whether the local time `at` is inside the window."""
-        now = at.time()
-        if self.start < self.end:
-            return self.start <= now < self.end
-        return now >= self.start or now < self.end
+    def days(self, at: datetime, zone: tzinfo | None) -> Iterator[tuple[date, datetime, datetime]]:
+        """Yield each day from the one before `at`, and when the window opens and closes, in UTC.
 
-    def next_opening(self, at: datetime) -> datetime:
-        """Return when the window opens next, or `at` itself if it is inside the window."""
-        if self.includes(at):
-            return at
-        opening = at.replace(hour=self.start.hour, minute=self.start.minute, second=0, microsecond=0)
-        return opening if opening > at else opening + timedelta(days=1)
+        If `zone` is None, the local time zone counts.
+        """
+
+        def moment(day: date, clock: time) -> datetime:
+            # `timestamp` takes the first of two equal local times, and moves one that is skipped forward.
+            return datetime.fromtimestamp(datetime.combine(day, clock, zone).timestamp(), UTC)
+
+        today = at.astimezone(zone).date()
+        for day in (today + timedelta(days=days) for days in count(-1)):
+            last_day = day if self.start < self.end else day + timedelta(days=1)
+            opens_at = moment(day, self.start)
+            closes_at = moment(last_day, self.end)
+            if closes_at <= opens_at:  # Daylight saving time has skipped the window.
+                length = datetime.combine(last_day, self.end) - datetime.combine(day, self.start)
+                closes_at = opens_at + length
+            yield day, opens_at, closes_at
 
 
 @frozen(kw_only=True)
@@ -138,6 +145,10 @@ class Rollout:
     keep_root_password: bool | None = None
     accept_untested: tuple[Untested, ...] = ()
     window: Window | None = None
+    timezone: str | None = None
+    """The name of the window's time zone. None: that of provd's machine."""
+    zone: tzinfo | None = None
+    """That zone, if this machine knows it."""
     closes_at: datetime | None = None
     """Only in a scheduled update: the end of its one window. A problem ends it instead of pausing it."""
     paused: str = ""
@@ -170,6 +181,12 @@ class Rollout:
     def waiting(self) -> tuple[RolloutNode, ...]:
         """The nodes whose operation has not started yet."""
         return tuple(node for node in self.nodes if node.operation is None)
+
+    def next_start(self, at: datetime) -> datetime:
+        """Return when the window opens next, or `at` itself if it is open or there is none."""
+        if self.window is None:
+            return at
+        return next(max(at, opens) for _, opens, closes in self.window.days(at, self.zone) if closes > at)
 
 
 @frozen
@@ -206,10 +223,7 @@ class Expire:
 
 
 def next_step(rollout: Rollout, at: datetime) -> Rebuild | Wait | Pause | Finish | Expire:
-    """Decide what the rollout does next: start a node, wait, pause, finish or expire.
-
-    `at` is a local time.
-    """
+    """Decide what the rollout does next: start a node, wait, pause, finish or expire."""
     if not rollout.active or rollout.paused:
         return Wait()
     if (current := rollout.current) is not None and current.operation is not None:
@@ -229,8 +243,8 @@ def next_step(rollout: Rollout, at: datetime) -> Rebuild | Wait | Pause | Finish
         return Finish()
     if rollout.closes_at is not None:
         return Rebuild(rollout.waiting[0]) if at < rollout.closes_at else Expire()
-    if rollout.window is not None and not rollout.window.includes(at):
-        return Wait(rollout.window.next_opening(at))
+    if (start := rollout.next_start(at)) > at:
+        return Wait(start)
     return Rebuild(rollout.waiting[0])
 
 
@@ -241,6 +255,5 @@ def expected_end(rollout: Rollout, at: datetime, left: timedelta, seconds: Seque
     """
     end = at + left
     for duration in seconds:
-        start = rollout.window.next_opening(end) if rollout.window is not None else end
-        end = start + timedelta(seconds=duration)
+        end = rollout.next_start(end) + timedelta(seconds=duration)
     return end

@@ -1,21 +1,20 @@
 """When updates of the cluster recur, and what an update may do while nobody watches. All pure functions."""
 
 from collections.abc import Container, Iterator, Sequence
-from datetime import UTC, date, datetime, time, timedelta, tzinfo
+from datetime import date, datetime, timedelta, tzinfo
 from enum import StrEnum
-from itertools import count, takewhile
+from itertools import takewhile
 from typing import Annotated
 
 from attrs import frozen
 
 from provd.domain.cluster.cluster import Guest
-from provd.domain.errors import Invalid
 from provd.domain.failures import NoAnswer
 from provd.domain.operations import Operation, Outcome
-from provd.domain.provisioning.timezones import TIMEZONES
 from provd.domain.text.wording import listed
 from provd.domain.updates.packages import UpdatePreview, Updates
 from provd.domain.updates.rollout import Window
+from provd.domain.updates.zones import parse_zone
 
 DAY = timedelta(days=1)
 NOT_STARTED = "the scheduled update did not start"
@@ -45,13 +44,6 @@ class Week(StrEnum):
     THIRD = "third"
     FOURTH = "fourth"
     LAST = "last"
-
-
-def parse_zone(text: str) -> str:
-    """Return the name of a known time zone, or raise `Invalid`."""
-    if text.strip() not in TIMEZONES:
-        raise Invalid(f"{text[:40]!r} is not a time zone: use a name like Europe/Vienna, or UTC", "timezone")
-    return text.strip()
 
 
 @frozen(kw_only=True)
@@ -154,22 +146,9 @@ def last_closed(schedule: Schedule, since: datetime, at: datetime, zone: tzinfo 
 
 def _openings(schedule: Schedule, at: datetime, zone: tzinfo | None) -> Iterator[Opening]:
     """Yield the schedule's windows without end, beginning with the day before `at`."""
-
-    def moment(day: date, clock: time) -> datetime:
-        """Convert a day and a time in the schedule's time zone to UTC."""
-        # `timestamp` takes the first of two equal local times, and moves one that is skipped forward.
-        return datetime.fromtimestamp(datetime.combine(day, clock, zone).timestamp(), UTC)
-
-    start = schedule.window.start
-    end = schedule.window.end
-    today = at.astimezone(zone).date()
-    for day in filter(schedule.opens_on, (today + days * DAY for days in count(-1))):
-        last_day = day if start < end else day + DAY
-        opens_at = moment(day, start)
-        closes_at = moment(last_day, end)
-        if closes_at <= opens_at:  # Daylight saving time has skipped the window.
-            closes_at = opens_at + (datetime.combine(last_day, end) - datetime.combine(day, start))
-        yield Opening(name=f"{day} {start:%H:%M}", opens_at=opens_at, closes_at=closes_at)
+    for day, opens_at, closes_at in schedule.window.days(at, zone):
+        if schedule.opens_on(day):
+            yield Opening(name=f"{day} {schedule.window.start:%H:%M}", opens_at=opens_at, closes_at=closes_at)
 
 
 def is_current(found: Updates | NoAnswer | None) -> bool:

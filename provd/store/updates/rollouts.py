@@ -17,6 +17,7 @@ from provd.store.database import Db, timestamp
 from provd.store.json_columns import set_from_json, set_to_json
 from provd.store.rows import from_row
 from provd.store.updates import pending
+from provd.system.time_zone import zone_named
 
 
 def start(
@@ -27,6 +28,7 @@ def start(
     restart_guests: bool,
     window: Window | None,
     at: datetime,
+    timezone: str | None = None,
     kind: Kind = Kind.REBUILD,
     restore: Restore | None = None,
     accept_untested: Sequence[Untested] = (),
@@ -45,15 +47,16 @@ def start(
     nodes = {hosts.get(db, host_id).hostname: "" for host_id in host_ids} | dict.fromkeys(offline, "offline")
     cursor = db.execute(
         "INSERT INTO renewals"
-        " (started_by, started_at, restart_guests, window, kind, restore, accept_untested, "
-        "keep_root_password,"
-        " restart_hosts, shut_down_guests, closes_at, accepted_troubles, nodes, after_operation)"
-        " SELECT ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
+        " (started_by, started_at, restart_guests, window, timezone, kind, restore, accept_untested,"
+        " keep_root_password, restart_hosts, shut_down_guests, closes_at, accepted_troubles, nodes,"
+        " after_operation)"
+        " SELECT ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
         (
             started_by,
             timestamp(at),
             restart_guests,
             str(window or ""),
+            timezone,
             kind,
             restore,
             " ".join(accept_untested),
@@ -89,6 +92,7 @@ def latest(db: Db) -> Rollout | None:
         row,
         Rollout,
         window=Window.parse(row["window"]) if row["window"] else None,
+        zone=zone_named(row["timezone"]),
         accept_untested=tuple(map(Untested, row["accept_untested"].split())),
         accepted_troubles=set_from_json(row["accepted_troubles"]) or frozenset(),
         nodes=tuple(_rollout_nodes(db, row["id"], Kind(row["kind"]))),

@@ -256,7 +256,7 @@ async def matches_view(
         among = [] if source else [*files.config_backups(host)]
         unread = [str(exc)]
     found = await search(files, among, unescaped(name), limit)
-    matches = [_match_view(host, f"/{escaped(path)}", found.paths[path]) for path in sorted(found.paths)]
+    matches = [_match_view(host, f"/{escaped(path)}", saved) for path, saved in found.paths.items()]
     return {"matches": matches, "has_more": found.has_more, "unread": [*unread, *found.unread]}
 
 

@@ -1,6 +1,5 @@
 """The API and the page for the files in the archives and configuration backups of a host."""
 
-import re
 from contextlib import suppress
 from typing import Annotated
 
@@ -91,11 +90,13 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     async def search_saved_files(
         host_id: HostId,
         *,
-        name: Annotated[str, "Such as `fan.sh` or `*.conf`. Of a path, only the last name counts."],
+        name: Annotated[
+            str, "A name, a part of one or a pattern, in any case. Of a path, only its last name."
+        ],
         source: Annotated[str | None, "Such as `snapshot-12`, `snapshot` or `archive`. Default: all."] = None,
         limit: Limit = ROWS,
     ) -> FileMatchList:
-        """Find files by their name in all configuration backups and archives, also deleted ones."""
+        """Find files in all configuration backups and archives, also deleted ones. Whole names come first."""
         return await matches_view(files, owner(host_id), name, source, limit)
 
     @routes.get("/api/hosts/<id:host_id>/files/changes")
@@ -126,7 +127,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         found = await find(files, sources(files, host, source), unescaped(path))
         saved = found.saved
         item = found.item
-        name = re.sub(r"[^A-Za-z0-9.+-]", "_", item.path.rpartition("/")[2] or host.hostname)[-200:]
+        name = item.path.rpartition("/")[2] or host.hostname
         with explain_read_errors(saved):
             await files.verify(saved, item.path)
         if item.file is None:

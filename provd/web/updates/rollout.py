@@ -10,7 +10,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Kind, Outcome
 from provd.domain.provisioning.restore import Restore
-from provd.domain.updates.rollout import RolloutNode, expected_end
+from provd.domain.updates.rollout import RolloutNode, Wait, expected_end, next_step
 from provd.parts import Parts
 from provd.store.database import now
 from provd.updates.rollout import RenewalRequest
@@ -36,7 +36,11 @@ class RenewalView(TypedDict):
     expected_end: Time | None
     """From the usual times of earlier rebuilds."""
     window: str | None
-    """Rebuilds start only between these local times of provd."""
+    """Nodes start only between these times."""
+    timezone: str | None
+    """That of `window`. null: that of provd's machine."""
+    waits_until: Time | None
+    """Set while the next node waits for the window to open."""
     closes_at: Time | None
     """Only in a scheduled update: it starts no node after this time, and a problem ends it."""
     restart_guests: bool
@@ -136,7 +140,8 @@ def rollout_view(parts: Parts) -> RenewalView | None:
         left = remaining_seconds(parts, rollout.current)
         known = [seconds for seconds in usual if seconds is not None]
         if left is not None and len(known) == len(usual):
-            end = expected_end(rollout, now().astimezone(), timedelta(seconds=left), known)
+            end = expected_end(rollout, now(), timedelta(seconds=left), known)
+    step = next_step(rollout, now())
     return {
         "kind": rollout.kind,
         "started_by": rollout.started_by,
@@ -144,6 +149,8 @@ def rollout_view(parts: Parts) -> RenewalView | None:
         "ended_at": rfc3339(rollout.ended_at) if rollout.ended_at is not None else None,
         "expected_end": rfc3339(end) if end is not None else None,
         "window": str(rollout.window) if rollout.window is not None else None,
+        "timezone": rollout.timezone,
+        "waits_until": rfc3339(step.until) if isinstance(step, Wait) and step.until is not None else None,
         "closes_at": rfc3339(rollout.closes_at) if rollout.closes_at is not None else None,
         "restart_guests": rollout.restart_guests,
         "restart_hosts": rollout.restart_hosts,

@@ -1,7 +1,10 @@
 """Finds a path among the archives and configuration backups of a host, and lists one level of it."""
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
+from fnmatch import translate
+from itertools import islice
 from typing import Literal
 
 from attrs import define, frozen
@@ -146,22 +149,34 @@ async def find(
 
 
 async def search(files: SavedFiles, among: Sequence[Saved], path: str, limit: int) -> Matches:
-    """Search `among`, newest first, for up to `limit` paths with the same file name as `path`.
+    """Search `among`, newest first, for up to `limit` paths whose file name contains that of `path`.
 
-    The folder is ignored, because the owner may not know it. The name can be a shell pattern.
+    The folder and the letter case are ignored, because the owner may not know them. The name can be a shell
+    pattern. Whole names come first, and no number of longer ones displaces them.
     """
-    found = dict[str, Saved]()
+    wanted = path.rpartition("/")[2].casefold()
+    fits = re.compile(translate(wanted)).match
+    whole = dict[str, Saved]()
+    longer = dict[str, Saved]()
     unread = list[str]()
     seen = set[bytes]()
+
+    def is_whole(name: str) -> bool:
+        return name.casefold() == wanted or bool(fits(name.casefold()))
+
+    def is_wanted(name: str) -> bool:
+        return is_whole(name) or (bool(wanted) and len(longer) <= limit and wanted in name.casefold())
+
     for saved in sorted(among, key=lambda source: source.taken_at, reverse=True):
         try:
-            async for hit in files.named(saved, path.rpartition("/")[2], seen):
-                if hit not in found and len(found) == limit:
-                    return Matches(found, unread, has_more=True)
-                found.setdefault(hit, saved)
+            async for hit in files.named(saved, is_wanted, seen):
+                (whole if is_whole(hit.rpartition("/")[2]) else longer).setdefault(hit, saved)
+                if len(whole) > limit:
+                    return Matches(dict(sorted(islice(whole.items(), limit))), unread, has_more=True)
         except StoreError as exc:
             unread.append(f"{label_of(saved)} could not be searched: {exc}")
-    return Matches(found, unread)
+    found = [*sorted(whole.items()), *sorted(longer.items())]
+    return Matches(dict(found[:limit]), unread, has_more=len(found) > limit)
 
 
 async def other_copies(files: SavedFiles, host: FileOwner, shown: FolderListing) -> list[FolderListing]:

@@ -1,8 +1,6 @@
 """Lists and downloads the saved files of a host. They contain secrets, and their names are untrusted."""
 
-import re
-from collections.abc import Iterator
-from fnmatch import translate
+from collections.abc import Callable, Iterator
 from itertools import chain, islice
 from typing import Generic, TypeVar
 
@@ -75,11 +73,11 @@ class SavedFiles:
         """
         return Threaded(_batches(self._below(saved, folder, seen)))
 
-    def named(self, saved: Saved, name: str, seen: set[bytes]) -> Threaded[str]:
-        """Stream the paths whose last part is `name`, which can be a shell pattern."""
-        fits = re.compile(translate(name)).match
-        paths = (path for path, _ in self._below(saved, "", seen))
-        return Threaded(path for path in paths if (own := path.rpartition("/")[2]) == name or fits(own))
+    def named(self, saved: Saved, is_wanted: Callable[[str], bool], seen: set[bytes]) -> Threaded[str]:
+        """Stream the paths whose last part `is_wanted` accepts."""
+        return Threaded(
+            path for path, _ in self._below(saved, "", seen) if is_wanted(path.rpartition("/")[2])
+        )
 
     async def entry(self, saved: Saved, path: str) -> Entry:
         """Return the entry with exactly this path in an archive or configuration backup.
