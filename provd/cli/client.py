@@ -3,6 +3,7 @@
 import errno
 import json
 import os
+import re
 import socket
 import time
 from collections.abc import Collection, Iterator, Mapping
@@ -264,7 +265,10 @@ class Client:
         """Return the host with this name, MAC address or ID. Raises `Failed`, and suggests a similar name."""
         hosts = self.hosts()
         for host in hosts:
-            if name.lower() in (host["hostname"].lower(), host["mac"], str(host["id"])):
+            if name.lower() in (host["hostname"].lower(), str(host["id"])):
+                return host
+        for host in hosts:
+            if re.sub("[-:. ]", "", name.lower()) == host["mac"].replace(":", ""):
                 return host
         names = [host["hostname"] for host in hosts]
         close = get_close_matches(name, names, n=1)

@@ -76,6 +76,7 @@ const ACTIONS = {
     ask("remove-dialog", chosen.name);
   },
   "cancel-job": ({ job }) => post(`/api/images/jobs/${job}/cancel`, {}),
+  "dismiss-job": ({ job }) => call("DELETE", `/api/images/jobs/${job}`),
   pause: ({ upload }) => senders.get(upload).pause(),
   resume(item) {
     if (senders.has(item.upload)) return void senders.get(item.upload).start();

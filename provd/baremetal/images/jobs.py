@@ -111,6 +111,12 @@ class ImageJobs:
             raise NotFound(f"job {job_id} not found. Jobs are not kept after a restart of provd")
         return self._jobs[job_id]
 
+    def dismiss(self, job: ImageJob) -> None:
+        """Take a finished job off the list. Raises `Conflict` if it runs."""
+        if job.state is JobState.RUNNING:
+            raise Conflict(f"job {job.id} is running. Cancel it first")
+        del self._jobs[job.id]
+
     def start_import(
         self, path: Path, *, by: str, sha256: str | None = None, name: str | None = None
     ) -> ImageJob:

@@ -7,7 +7,7 @@ from attrs import frozen
 
 from provd.baremetal.power import programs
 from provd.baremetal.power.steps import power_cycle
-from provd.domain.baremetal.power import Fence, NotSupported, PowerState
+from provd.domain.baremetal.power import Fence, NotSupported, PowerState, ReplyLost
 from provd.domain.text.secrets import Secret
 
 STATES = {0: PowerState.ON, 2: PowerState.OFF}
@@ -55,5 +55,6 @@ class FenceDriver:
         lines = [*(f"{name}={value}" for name, value in given.items() if value), *fence.options]
         done = await programs.run([fence.agent], stdin="\n".join([*lines, ""]))
         if done.returncode not in (STATES if action == "status" else (0,)):
-            raise programs.failure(f"{fence.name}: {action}", done, self.password)
+            failure = programs.failure(f"{fence.name}: {action}", done, self.password)
+            raise ReplyLost(str(failure)) if action == "off" else failure  # It may have cut the power.
         return done.returncode

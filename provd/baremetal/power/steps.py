@@ -11,7 +11,6 @@ from provd.baremetal.power.driver import Driver
 from provd.domain.baremetal.power import (
     Commands,
     DriverSettings,
-    Fence,
     HttpCalls,
     NotSupported,
     PowerFailed,
@@ -42,10 +41,9 @@ async def power_cycle(driver: Driver, settings: DriverSettings) -> None:
         if doubt is not None and not isinstance(doubt, ReplyLost):
             is_refused = True
             state = await _state(driver, settings)
-            # A program can fail after it has cut the power. A fence agent's `on` never presses a button.
-            if state is PowerState.UNKNOWN and isinstance(settings, Commands):
+            if state is PowerState.UNKNOWN and isinstance(settings, Commands):  # It may have cut the power.
                 raise PowerFailed(f"{doubt}. {MAY_BE_OFF}")
-            if state is PowerState.ON or (state is PowerState.UNKNOWN and not isinstance(settings, Fence)):
+            if state is not PowerState.OFF:
                 raise doubt
             is_refused = False
         if settings.reports_state:
@@ -53,7 +51,7 @@ async def power_cycle(driver: Driver, settings: DriverSettings) -> None:
                 await wait_for_state(driver, settings.name, PowerState.OFF)
                 doubt = None
             except PowerFailed as exc:
-                doubt = exc
+                doubt = doubt or exc
         await trio.sleep(PAUSE_SECONDS)
     finally:
         if not is_refused:

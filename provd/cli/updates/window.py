@@ -15,9 +15,7 @@ F = TypeVar("F", bound=Callable[..., object])
 
 
 def window_options(command: F) -> F:
-    between = click.option(
-        "--between", "window", metavar="22:00-06:00", help="Start nodes only at these times."
-    )
+    between = click.option("--between", "window", metavar="22:00-06:00", help="Begin with a node only then.")
     zone = click.option("--timezone", metavar="Europe/Vienna", help="Of --between. Default: this machine's.")
     return between(zone(command))
 

@@ -66,11 +66,16 @@ class OtherNodes:
         reasons = [f"{subject} ({why})" for subject, why in sorted(self.unread.items())]
         return f"provd could not compare {name} with {listed(reasons, 3)}." if reasons else ""
 
-    def differences(self, name: str, own: NodeSettings) -> Iterator[Difference]:
-        """Yield what the node `name` lacks of the shared settings. An unknown value of its own is none."""
+    def differences(
+        self, name: str, own: NodeSettings, chosen: Repositories | None = None
+    ) -> Iterator[Difference]:
+        """Yield what the node `name` lacks of the shared settings. An unknown value of its own is none.
+
+        `chosen` is the repository that its profile names.
+        """
         shared = self.shared
         if shared.repository and own.repository != shared.repository:
-            yield _other_repository(name, own.repository, shared.repository)
+            yield _other_repository(name, own.repository, shared.repository, chosen)
         if own.dns and shared.dns and own.dns != shared.dns:
             message = f"{name} has the DNS server {own.dns}, but the other nodes have {shared.dns}."
             yield _in_profile("dns", name, message, f"`dns: [{shared.dns}]`")
@@ -87,9 +92,12 @@ def _unanimous(values: Collection[str]) -> str:
     return next(iter(values)) if len(values) == 1 else ""
 
 
-def _other_repository(name: str, own: str, shared: str) -> Difference:
+def _other_repository(name: str, own: str, shared: str, chosen: Repositories | None) -> Difference:
     has = f"the repository {own}" if own else "no repository of Proxmox VE"
     message = f"{name} has {has}, but the other nodes have {shared}."
+    if own == chosen:
+        advice = "Its profile says so. For equal versions, give all nodes the same repository."
+        return Difference("repositories", message, advice, advice)
     if TEST_REPOSITORY in (own, shared):  # A profile neither adds nor removes it.
         where = "that in Proxmox VE: select the node, then Updates → Repositories."
         return Difference(

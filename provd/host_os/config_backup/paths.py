@@ -109,7 +109,7 @@ SAVED = re.compile(
 
 ALWAYS_READ = re.compile(
     r"etc/apt/.*|etc/resolv\..*|etc/lvm/lvm\.conf|(etc|usr(/local)?/lib)/systemd/system/.*"
-    r"|root/\.ssh/config"
+    r"|root/\.ssh/(config|authorized_keys2)"
 )
 """The additions that are always read, because their content decides what is restored."""
 

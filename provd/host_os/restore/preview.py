@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 
 from attrs import Factory, evolve, frozen
@@ -22,7 +22,7 @@ from provd.host_os.restore import accounts, coverage, interfaces, mounts, networ
 from provd.host_os.restore.apt.packages import PINNED_KERNEL, PackageOutcome
 from provd.host_os.restore.coverage import Coverage, DiskItem
 from provd.host_os.restore.kernel.drivers import nics_of
-from provd.host_os.restore.plan import CONFIGURED, NO_NAME_SERVER, OLD_SUFFIX, RestorePlan
+from provd.host_os.restore.plan import CONFIGURED, KEYS, NO_NAME_SERVER, OLD_SUFFIX, RestorePlan
 
 MOST_SHOWN = 6
 
@@ -100,7 +100,7 @@ def shown(names: Iterable[str]) -> str:
     return ", ".join(map(one_line, every[:MOST_SHOWN])) + more
 
 
-def forecast(plan: RestorePlan, release: str, installer_arguments: Iterable[str] = ()) -> RestorePreview:
+def forecast(plan: RestorePlan, release: str, installer_arguments: Sequence[str] = ()) -> RestorePreview:
     """Build the preview of what a rebuild with this plan restores, changes, archives and loses.
 
     `release` is the code name of Debian in the new system, which keeps the `installer_arguments`.
@@ -268,6 +268,9 @@ def _add_files(plan: RestorePlan, release: str, preview: RestorePreview) -> None
     _add_disk_items(plan, preview, [*by_path, *coverage.volumes(plan)])
     preview.unarchived.update(coverage.unarchived(files))
     obstacles = {path: plan.obstacle(path, release) for path in sorted(plan.topics)}
+    keys = old.lines(KEYS)
+    if keys and all("expiry-time=" in key or key in (plan.profile.ssh_keys or ()) for key in keys):
+        obstacles.pop(KEYS, None)  # It has only the keys that provd has put there.
     _add(
         preview.changes,
         f"files that are {CONFIGURED}",
@@ -351,7 +354,7 @@ def _add_packages(plan: RestorePlan, release: str, preview: RestorePreview) -> N
 
 
 def _add_software(
-    plan: RestorePlan, release: str, installer_arguments: Iterable[str], preview: RestorePreview
+    plan: RestorePlan, release: str, installer_arguments: Sequence[str], preview: RestorePreview
 ) -> None:
     """Add to the preview what becomes of boot settings, drivers, repository, subscription and accounts."""
     old = plan.old
@@ -360,8 +363,13 @@ def _add_software(
     _add(preview.comes_back, "kernel arguments", (word for word in arguments if word in kept))
     _add(preview.lost, "kernel arguments", (word for word in arguments if word not in kept))
     grub = [line for path in old.files if path.startswith("etc/default/grub") for line in old.lines(path)]
+    written = software.installer_settings(installer_arguments)
     own = re.compile(r"GRUB_(?!CMDLINE|DISTRIBUTOR|DEFAULT=0|TIMEOUT=5|DISABLE_)")
-    _add(preview.lost, "boot loader settings", filter(own.match, grub))
+    _add(
+        preview.lost,
+        "boot loader settings",
+        (line for line in grub if own.match(line) and line not in written),
+    )
     _add(
         preview.comes_back if plan.pinned_kernel(release) else preview.lost,
         "pinned kernel",

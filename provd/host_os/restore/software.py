@@ -94,6 +94,17 @@ def kernel_arguments(system: SystemFiles) -> Sequence[str]:
     return words + [word for word in _words(configured) if word not in words]
 
 
+def installer_settings(arguments: Sequence[str]) -> Sequence[str]:
+    """Return the settings of GRUB that the installer writes for a serial console in its kernel arguments."""
+    if (console := re.search(r"console=tty(?:S|AMA)(\d+),(\d+)", " ".join(arguments))) is None:
+        return ()
+    return (
+        'GRUB_TERMINAL_INPUT="console serial"',
+        'GRUB_TERMINAL_OUTPUT="gfxterm serial"',
+        f'GRUB_SERIAL_COMMAND="serial --unit={console[1]} --speed={console[2]}"',
+    )
+
+
 def running_arguments(system: SystemFiles) -> Sequence[str]:
     """Return the arguments that the kernel has booted with, without those of the installation."""
     return _words(system.read("provd/cmdline"))

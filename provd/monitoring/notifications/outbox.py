@@ -48,7 +48,8 @@ class Outbox:
     """The rows that were delivered before the database had them."""
     _named: set[str] = field(init=False, factory=set)
     """The IDs of the alerts that the target has received since it fell behind."""
-    _behind_since: datetime | None = field(init=False, default=None)
+    _pending_since: datetime | None = field(init=False, default=None)
+    """The time that standing problems get. It is the same in each attempt, and in a copy that looks ahead."""
 
     def next(self, standing: Standing) -> Batch:
         """Return the next batch to deliver, without removing it.
@@ -63,8 +64,8 @@ class Outbox:
         _, newest = read(activity.bounds)
         rows = read(lambda db: activity.with_events(db, start, events, ROWS_AT_ONCE))
         self.check_for_gap()
-        if is_behind := self.progress.is_behind:  # A copy that looks ahead must give a problem the same time.
-            self._behind_since = self._behind_since or at
+        is_behind = self.progress.is_behind
+        since = self._pending_since = self._pending_since or at
         lines: list[Activity] = []
         expired = 0
         last_id = start
@@ -110,13 +111,12 @@ class Outbox:
                 lines.append(row)
                 from_memory.add(identity(row))
         if is_behind:
-            self._behind_since = self._behind_since or at
             named = _named_after(self._named if not expired else set(), lines)
             for problem in standing():
                 if problem.event in events and problem.alert_id not in named:
                     if self._is_full(lines):
                         return batch()
-                    lines.append(self.app_state.preview(problem, self._behind_since))
+                    lines.append(self.app_state.preview(problem, since))
         return batch(is_last=True)
 
     def check_for_gap(self) -> None:
@@ -132,7 +132,7 @@ class Outbox:
         self._named = _named_after(self._named if not batch.expired else set(), batch.lines)
         if not batch.is_behind:
             self._named = set()
-            self._behind_since = None
+            self._pending_since = None
 
     def _is_full(self, lines: Sequence[Activity]) -> bool:
         """Whether a batch can take no more rows: one for a webhook, `MOST_LISTED` problems for a message.

@@ -11,8 +11,6 @@ from provd.domain.activity import Activity
 from provd.monitoring.notifications.outbox import Batch, Outbox, Standing, identity
 from provd.monitoring.notifications.webhook import EventRefused
 
-MOST_OFFERS = 10
-"""How many later events one attempt offers."""
 MOST_OVERTAKEN = 3
 """An event is dropped if the webhook still refuses it after taking so many later ones, one at a time."""
 
@@ -25,8 +23,6 @@ class Overtaker:
     deliver: Callable[[Batch], Awaitable[None]]
     _delivered: set[str] = Factory(set)
     _overtaken: Counter[str] = Factory(Counter)
-    _refused: set[str] = Factory(set)
-    """The later events that are not offered again until all others have been."""
 
     def is_delivered(self, batch: Batch) -> bool:
         """Whether this batch has overtaken another one."""
@@ -40,38 +36,31 @@ class Overtaker:
         self.outbox.remove(batch)
         for key in map(_key, batch.lines):
             self._delivered.discard(key)
-            self._refused.discard(key)
             del self._overtaken[key]
 
     async def overtake(self, stuck: Batch, standing: Standing) -> bool:
         """Deliver the oldest event after `stuck` that the webhook takes, and return whether there is one.
 
-        Raises `NotificationFailed` if the webhook does not answer.
+        Each call offers them all in order, so a webhook that recovers gets them in order. Raises
+        `NotificationFailed` if it does not answer.
         """
         ahead = copy(self.outbox)
         refused = [later := stuck]
-        offers = 0
-        while offers < MOST_OFFERS:
+        while True:
             await trio.lowlevel.checkpoint()
             ahead.remove(later)
             later = ahead.next(standing)
             if not later.lines and later.is_last:
-                self._refused.clear()
-                break
-            if not later.lines or self.is_delivered(later):
-                continue
-            if (key := _key(later.lines[0])) not in self._refused:
-                offers += 1
+                return False
+            if later.lines and not self.is_delivered(later):
                 try:
                     await self.deliver(later)
                 except EventRefused:
-                    self._refused.add(key)
+                    refused.append(later)
                 else:
-                    self._delivered.add(key)
+                    self._delivered.add(_key(later.lines[0]))
                     self._overtaken.update(_key(batch.lines[0]) for batch in refused)
                     return True
-            refused.append(later)
-        return False
 
 
 def _key(line: Activity) -> str:

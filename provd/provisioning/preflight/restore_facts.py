@@ -17,6 +17,7 @@ from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
+from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
@@ -57,7 +58,9 @@ async def forecast_for(plan: RestorePlan, facts: RebuildFacts) -> RestorePreview
     old = plan.old.release
     release = DEBIAN.get(str(facts.installer.image).partition(".")[0], old) if old else ""
     needs = evolve(facts, restoration=Restoration(plan=plan)).needs
-    return await trio.to_thread.run_sync(forecast, plan, release, needs.kernel_arguments)
+    configured = facts.server_type.installer_arguments if facts.server_type is not None else ()
+    arguments = kernel_workarounds.merged(needs.kernel_arguments, configured)
+    return await trio.to_thread.run_sync(forecast, plan, release, arguments)
 
 
 def _with_present_data(saved: SystemFiles, present: SystemFiles) -> SystemFiles:

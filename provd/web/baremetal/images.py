@@ -209,6 +209,12 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
         """Show a download, an import or a verification."""
         return job_view(jobs.get(job_id))
 
+    @images.delete("/api/images/jobs/<id:job_id>")
+    @endpoint
+    async def dismiss_image_job(job_id: int) -> None:
+        """Take a finished job off the list."""
+        jobs.dismiss(jobs.get(job_id))
+
     @images.post("/api/images/jobs/<id:job_id>/cancel")
     @endpoint
     async def cancel_image_job(job_id: int) -> JobView:

@@ -112,7 +112,10 @@ class HostFilter:
         return (
             (not self.show or group(host) == self.show)
             and (not self.type or host["server_type"] == self.type)
-            and all(word in searchable(host) for word in self.q.lower().split())
+            and all(
+                word in searchable(host) or with_colons(word) in str(host["mac"])
+                for word in self.q.lower().split()
+            )
         )
 
     def address(self, show: str, page: int = 1) -> str:
@@ -299,6 +302,13 @@ def searchable(host: View) -> str:
     return " ".join(
         str(host.get(name) or "") for name in ("hostname", "mac", "ip", "server_type", "guests")
     ).lower()
+
+
+def with_colons(word: str) -> str:
+    """Return a MAC address, or two or more of its octets, in the form with colons. Other words stay."""
+    if re.fullmatch(r"([0-9a-f]{2}-?){2,6}|([0-9a-f]{4}\.?){1,3}", word):
+        return ":".join(re.findall("[0-9a-f]{2}", word))
+    return word
 
 
 @lru_cache(maxsize=ROWS_KNOWN)

@@ -1,6 +1,7 @@
 """What a rollout does next, over complete histories with random outcomes."""
 
 from datetime import UTC, datetime, time, timedelta
+from zoneinfo import ZoneInfo
 
 import pytest
 from attrs import evolve
@@ -29,7 +30,7 @@ EVENING = datetime(2026, 5, 4, 20, tzinfo=UTC)
 
 def rollout_of(count: int, window: Window | None = None) -> Rollout:
     nodes = tuple(RolloutNode(host_id=HostId(number), hostname=f"pve{number}") for number in range(count))
-    return Rollout(started_by="alice", started_at=EVENING, window=window, nodes=nodes)
+    return Rollout(started_by="alice", started_at=EVENING, window=window, zone=UTC, nodes=nodes)
 
 
 def with_operation(rollout: Rollout, host_id: HostId, outcome: Outcome | None) -> Rollout:
@@ -63,7 +64,9 @@ def test_hosts_are_rebuilt_one_at_a_time(count: int, outcomes: list[Outcome], wi
             at = step.until
             continue
         assert isinstance(step, Rebuild)
-        assert window is None or window.includes(at)
+        assert (
+            window is None or (at.hour - window.start.hour) % 24 < (window.end.hour - window.start.hour) % 24
+        )
         host_id = step.rollout_node.host_id
         rollout = with_operation(rollout, host_id, None)
         assert next_step(rollout, at) == Wait()
@@ -89,6 +92,21 @@ def test_hosts_are_rebuilt_one_at_a_time(count: int, outcomes: list[Outcome], wi
 def test_bad_windows_are_refused(text: str) -> None:
     with pytest.raises(Invalid):
         Window.parse(text)
+
+
+@pytest.mark.parametrize(
+    ("window", "zone", "at", "start"),
+    [
+        ("08:00-09:00", "America/New_York", "2027-03-13 15:00", "2027-03-14 12:00"),
+        ("08:00-09:00", "America/New_York", "2027-11-06 15:00", "2027-11-07 13:00"),
+        ("02:00-02:30", "Europe/Vienna", "2027-03-27 12:00", "2027-03-28 01:00"),
+        ("22:00-06:00", "Europe/Vienna", "2027-10-31 04:30", "2027-10-31 04:30"),
+        ("22:00-06:00", "Europe/Vienna", "2027-10-31 05:00", "2027-10-31 21:00"),
+    ],
+)
+def test_a_window_follows_the_summer_time_of_its_zone(window, zone, at, start):
+    rollout = evolve(rollout_of(1, Window.parse(window)), zone=ZoneInfo(zone))
+    assert rollout.next_start(datetime.fromisoformat(f"{at}Z")) == datetime.fromisoformat(f"{start}Z")
 
 
 def test_the_expected_end_respects_the_window() -> None:

@@ -4,6 +4,7 @@ import pytest
 
 from provd.domain.errors import ClusterFailed
 from provd.domain.provisioning.node_settings import NodeSettings, OtherNodes
+from provd.domain.provisioning.profile import Repositories
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.node.settings import read_node_settings
 
@@ -105,3 +106,10 @@ def test_only_a_guest_in_a_network_of_the_nodes_certainly_has_its_address_there(
 async def test_the_management_network_is_named_as_guests_name_it(row, network):
     found = await read(network=[{"iface": "vmbr0", "type": "bridge"}, row | {"gateway": "10.0.0.1"}])
     assert found.management == network
+
+
+def test_a_repository_that_the_profile_names_is_not_advised_against():
+    others = OtherNodes(settings={"pve1": NodeSettings(repository="enterprise")})
+    own = NodeSettings(repository="no-subscription")
+    [difference] = others.differences("pve2", own, Repositories.NO_SUBSCRIPTION)
+    assert "enterprise" not in difference.advice + difference.later

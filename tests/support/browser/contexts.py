@@ -21,8 +21,9 @@ def open_context(
     theme: str = "light",
     motion: str = "no-preference",
     signed_in: bool = True,
+    zone: str | None = None,
 ) -> BrowserContext:
-    more: dict[str, Any] = {"color_scheme": theme, "reduced_motion": motion}
+    more: dict[str, Any] = {"color_scheme": theme, "reduced_motion": motion, "timezone_id": zone}
     if signed_in:
         more["storage_state"] = lab.cookies = lab.cookies or sign_in(chromium, lab)
     context = chromium.new_context(

@@ -8,6 +8,7 @@ import gc
 import os
 import signal
 import sys
+import time
 import warnings
 from collections.abc import Callable, Mapping, Sequence
 from multiprocessing import get_context
@@ -115,6 +116,7 @@ def _run(
         setattr(sys, name, open(descriptor, "w", buffering=1, closefd=False))  # noqa: SIM115
     os.environ.clear()
     os.environ.update(environ)
+    time.tzset()
     CLOCK.set(clock)
     sys.argv = ["provd", *arguments]
     warnings.simplefilter("error")

@@ -99,7 +99,9 @@ def _inventory(system: SystemFiles, facts: NodeFacts) -> Mapping[str, frozenset[
         ),
         "disabled units": system.names("disabled"),
         "kernel arguments": frozenset(
-            word for word in system.read("provd/cmdline").split() if not re.match("BOOT_IMAGE=|initrd=", word)
+            word
+            for word in system.read("provd/cmdline").split()
+            if not re.match("BOOT_IMAGE=|initrd=|vmlinuz$", word)
         ),
         "files": frozenset(f"/{path}" for path in _tracked_files(system)),
     }

@@ -63,7 +63,8 @@ async def _differences(context: Context) -> list[str]:
     guests = await admin.guests(context.password, avoid=name)
     configs = await reader.guest_configs(name, guests, context.password)
     others = await reader.read(name, nodes, guests, configs, context.password)
-    found = [f"{difference.message} {difference.later}" for difference in others.differences(name, own)]
+    differences = others.differences(name, own, context.services[HostProfiles].of(context.host).repositories)
+    found = [f"{difference.message} {difference.later}" for difference in differences]
     found += await difference_from_cluster(context)
     # An offline node has an alert of its own.
     is_complete = others.settings and others.unread.keys() <= {node.name for node in nodes if not node.online}

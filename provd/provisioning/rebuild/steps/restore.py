@@ -13,7 +13,7 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.steps import Idle
 from provd.host_os.config_backup.read.collect import READ_SECONDS, Detail, read_settings
 from provd.host_os.profile import steps as profile_steps
-from provd.host_os.profile.apply import run_profile_steps
+from provd.host_os.profile.apply import HostProfiles, run_profile_steps
 from provd.host_os.restore import actions
 from provd.host_os.restore.compare import SETTLING, Differences, differences
 from provd.host_os.restore.operation_plan import restore_plan
@@ -146,7 +146,9 @@ async def _announced_losses(
     taken_by = backup.operation_id
     read = context.store.read
     room = read(lambda db: safeguards.of(db, taken_by)).archive_room if taken_by is not None else 0
-    preview = await trio.to_thread.run_sync(forecast, evolve(plan, archive_room=room, is_saved=True), release)
+    plan = evolve(plan, archive_room=room, is_saved=True)
+    arguments = context.services[HostProfiles].server_types.installer_arguments(context.host)
+    preview = await trio.to_thread.run_sync(forecast, plan, release, arguments)
     titles = {
         f"not restored, but in the archive (`provd host files {context.host.hostname}`)": preview.archived,
         "not restored": preview.saved,

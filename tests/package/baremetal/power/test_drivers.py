@@ -240,7 +240,7 @@ async def test_a_fence_agent_whose_off_fails_without_a_state_switches_on(control
     agent.write_text(f'#!/bin/sh\nread -r line; echo "$line" >>{tmp_path}/log; [ "$line" = action=on ]\n')
     agent.chmod(0o755)
     monkeypatch.setattr(programs, "SEARCHED", f"{tmp_path}:{programs.SEARCHED}")
-    with pytest.raises(PowerFailed):
+    with pytest.raises(PowerFailed, match="off failed"):
         await control({"driver": "fence", "agent": agent.name, "address": "127.0.0.1"}).act(PowerAction.RESET)
     assert "action=on" in (tmp_path / "log").read_text().partition("action=off")[2]
 

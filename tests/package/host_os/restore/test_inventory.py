@@ -16,6 +16,7 @@ from provd.host_os.profile.steps import steps_of
 from provd.host_os.restore import actions, coverage, network
 from provd.host_os.restore.kernel import drivers
 from provd.host_os.restore.kernel.next_boot import keep_nic_drivers, pin_nic_names
+from provd.host_os.restore.plan import KEYS
 from provd.host_os.restore.preview import NO_ROOM, ONLY_SAVED, forecast
 
 BLACKLIST = "etc/modprobe.d/realtek.conf"
@@ -584,3 +585,24 @@ async def test_the_ssh_settings_of_root_are_only_named_if_the_owner_has_changed_
     found = forecast(plan, "trixie")
     own = [name for item in (*found.lost, *found.archived) if not item.is_usual for name in item.names]
     assert ("/root/.ssh/config" in own) == bool(added)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "count"), [((), 3), (("console=ttyS0,115200",), 0), (("console=ttyS1,9600",), 1)]
+)
+async def test_boot_loader_settings_that_the_installer_writes_again_are_not_lost(old, arguments, count):
+    terminal = 'GRUB_TERMINAL_INPUT="console serial"\nGRUB_TERMINAL_OUTPUT="gfxterm serial"\n'
+    old.add(
+        "etc/default/grub.d/installer.cfg",
+        f'{terminal}GRUB_SERIAL_COMMAND="serial --unit=0 --speed=115200"\n',
+    )
+    found = forecast(await old.plan(), "trixie", arguments)
+    assert len(names(found.lost).get("boot loader settings", ())) == count
+
+
+@pytest.mark.parametrize("own", ["", "ssh-ed25519 own\n"])
+async def test_the_keys_of_a_profile_replace_only_those_that_the_owner_has_added(old, own):
+    old.add(KEYS, f"{own}# Profile in provd\nssh-ed25519 admin\n# End of the profile\n")
+    found = await old.forecast(profile=Profile(ssh_keys=("ssh-ed25519 admin",)))
+    named = [name for items in (found.changes, found.archived, found.lost) for name in names(items).values()]
+    assert ((f"/{KEYS}",) in named) == bool(own)

@@ -197,7 +197,7 @@ async def test_an_event_that_a_webhook_always_refuses_holds_no_other_back(tmp_pa
 
 
 @pytest.mark.usefixtures("no_pauses")
-async def test_an_event_overtakes_more_refused_ones_than_one_attempt_offers(tmp_path):
+async def test_an_event_overtakes_any_number_of_refused_ones(tmp_path):
     hook = WebServer(refuses=lambda request: request.json["data"]["hostname"] != "pve25")
     with hook.up():
         target = {"webhook": f"http://127.0.0.1:{hook.port}/", "secret": SECRET}

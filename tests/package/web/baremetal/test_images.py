@@ -17,6 +17,7 @@ from provd.baremetal.images.jobs import ImageJobs, open_image_jobs
 from provd.baremetal.images.uploads import LARGEST_CHUNK
 from provd.config.provisioning import load_config
 from provd.config.server_types import ServerTypes
+from provd.domain.errors import Conflict
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
 from provd.store.host_changes import AppState
@@ -182,6 +183,15 @@ async def test_a_job_is_cancelled(app: QuartTrio, jobs: ImageJobs, iso: Path) ->
     assert (status, job["state"] in ("cancelled", "done")) in ((200, True), (409, False))
     assert (await ask(app, "POST", "/api/images/jobs/1/cancel"))[0] == 409
     assert (await ask(app, "POST", "/api/images/jobs/9/cancel"))[0] == 404
+
+
+async def test_only_a_finished_job_is_dismissed(app, jobs, iso):
+    job = jobs.start_import(iso, by="anna")
+    with pytest.raises(Conflict, match="Cancel it first"):
+        jobs.dismiss(job)
+    await job.over.wait()
+    assert (await ask(app, "DELETE", f"/api/images/jobs/{job.id}"))[0] == 204
+    assert (await ask(app, "GET", "/api/images/jobs"))[1] == {"jobs": []}
 
 
 @pytest.mark.parametrize(

@@ -12,6 +12,7 @@ from urllib.parse import urlencode
 import pytest
 import trio
 from click.testing import CliRunner
+from werkzeug.http import parse_options_header
 
 from package.web.page_lab import Page, app_of, get, host_in, html, register
 from provd.cli.client import Client
@@ -351,3 +352,19 @@ async def test_a_file_of_the_same_name_does_not_pass_for_a_missing_path(parts, h
     for text in (page.text, (await command("/srv/hosts")).output):
         assert "/srv/hosts is not in" in text
         assert "/etc/hosts" in text
+
+
+async def test_a_search_finds_parts_of_names_in_any_case_and_whole_names_first(parts, host):
+    await add_snapshot(parts, host, {f"z/{name}": Entry() for name in ("a-fan", "b-fan", "fan", "Lüfter.sh")})
+    assert list(await matches(parts, "FAN")) == ["/z/fan", "/z/a-fan", "/z/b-fan"]
+    assert list(await matches(parts, "fan", limit=1)) == ["/z/fan"]
+    assert (await view(parts, "/search", name="fan", limit=2))["has_more"]
+    for name in ("LÜFT", "l*.SH"):
+        assert list(await matches(parts, name)) == ["/z/Lüfter.sh"]
+
+
+@pytest.mark.parametrize("name", [".bashrc", "Lüfter 風.sh", 'a";b%.txt', "my_file"])
+async def test_a_download_keeps_its_name(parts, host, name):
+    await add_archive(parts, host, {f"z/{name}": Entry.of("text")})
+    response = await ask(parts, "/download", path=f"/z/{name}")
+    assert parse_options_header(response.headers["Content-Disposition"])[1]["filename"] == name

@@ -29,7 +29,7 @@ def compared_with_others(facts: RebuildFacts) -> Iterator[Check]:
     ]
     compared = f"compared with {listed(sorted(others.settings))}"
     own = evolve(own, repository=own.repository or others.shared.repository)
-    differences = list(others.differences(facts.name, own))
+    differences = list(others.differences(facts.name, own, facts.profile.repositories))
     for difference in differences:
         yield warning(difference.subject, difference.message, compared, difference.advice)
     if takes_repository(facts):
