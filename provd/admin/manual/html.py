@@ -2,7 +2,7 @@
 
 import posixpath
 from functools import cache
-from itertools import pairwise
+from itertools import cycle, pairwise
 from urllib.parse import urlsplit
 
 from markdown_it import MarkdownIt
@@ -23,11 +23,19 @@ def render(page: ManualPage) -> str:
     """Return the page as HTML, with anchors on its headings and its links rewritten for the dashboard."""
     markdown = parser()
     tokens = markdown.parse(page.text)
+    titles: list[str] = []
+    columns = cycle(titles)
     for token, following in pairwise(tokens):
         if token.type == "heading_open":
             token.attrSet("id", anchor(following))
         elif token.type in ("table_open", "fence"):
             token.attrSet("tabindex", "0")  # The keyboard can scroll them.
+        elif token.type == "th_open":
+            titles.append(plain_text(following))
+        elif token.type == "thead_close":
+            columns, titles = cycle(titles), []
+        elif token.type == "td_open":
+            token.attrSet("data-column", next(columns))  # A narrow screen shows it in place of the header.
         token.attrs.pop("style", None)  # The Content-Security-Policy forbids it.
     for token in (child for block in tokens for child in block.children or ()):
         if attribute := LINKS.get(token.type):

@@ -88,6 +88,13 @@ def test_html_in_a_page_stays_text():
     assert [tag for tag, _ in page.elements] == ["p"]
 
 
+def test_each_cell_of_a_table_has_the_title_of_its_column():
+    tables = "| `Key` | Default |\n|---|---|\n| a | b |\n| c |\n\n| Route |\n|---|\n| d |\n"
+    page = Page(render(manual.ManualPage("a", "a.md", tables)))
+    titles = [attributes["data-column"] for tag, attributes in page.elements if tag == "td"]
+    assert titles == ["Key", "Default", "Key", "Default", "Route"]
+
+
 @pytest.mark.parametrize(
     ("query", "expected"), [("Wake-on-LAN", "power"), ("how do I get notified by ntfy?", "notifications")]
 )
