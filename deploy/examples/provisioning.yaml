@@ -89,7 +89,8 @@ credentials:
   #cluster_ssh_key_file: cluster-key
   # The token for the inventory service, or the systemd credential infrastructure-token.
   #infrastructure_token_file: infrastructure-token
-  # Permanent SSH public keys for root on new hosts, each like in a .pub file.
+  # Public SSH keys for root on new hosts, each like in a .pub file. A join removes them, so use ssh_keys of a
+  # profile for nodes.
   #root_ssh_keys: []
 
 infrastructure:

@@ -112,7 +112,7 @@ NEVER_GUESSED = {
     is_eager=True,
     expose_value=False,
     callback=show_all_commands,
-    help="Show all commands and exit.",
+    help="List more commands by task, and exit.",
 )
 @click.option(
     "--server",

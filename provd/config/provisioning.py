@@ -337,7 +337,7 @@ class Config:
     deadlines: Deadlines = field(factory=Deadlines)
     identity: NewMachines = NewMachines.CONFIRM
     """With `confirm`, an unknown machine joins the cluster only after you have confirmed it or registered its
-    serial number, unless the operation was started with `trust_first_machine`. With the other value, it
+    serial number, unless the operation was started with `trust_first_machine`. With `trust-first-use`, it
     always joins at once, which is only safe in a closed lab.
     """
     source: Annotated[Path, NOT_A_KEY] = Path()

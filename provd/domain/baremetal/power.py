@@ -267,7 +267,7 @@ class HttpCalls(DriverSettings):
 
 @frozen(kw_only=True)
 class Commands(DriverSettings):
-    """Programs of the operator, with their arguments. What has no command is not possible."""
+    """Your own programs, with their arguments. An action without a command is not available."""
 
     driver: Literal["command"] = "command"
     on: tuple[str, ...]
