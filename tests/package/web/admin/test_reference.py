@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Mapping
 from datetime import timedelta
 from enum import EnumType
-from inspect import cleandoc
+from inspect import cleandoc, getmodule, getsource
 from typing import Literal, get_args, get_origin, get_type_hints
 
 import attrs
@@ -41,6 +41,14 @@ FIRST_ROUTES = (
     "/api/operations/{operation_id}",
     "/api/operations/{operation_id}/cancel",
 )
+CHECK_NAMES = {
+    "without_quorum": ["fencing"],
+    "shut_down_guests": ["shut down"],
+    "left_out": ["not in a backup"],
+    "check_protected_volumes": ["set aside"],
+    "ceph": ["ceph", "ceph redundancy"],
+}
+"""The names of the checks that are not called like their condition."""
 
 
 def table(header, rows):
@@ -217,12 +225,36 @@ def test_the_description_of_each_event_says_more_than_its_name():
     assert [event for event in Event if len(words(docs.get(event, "")) - words(event)) < 2] == []
 
 
+def check_names(condition):
+    found = CHECK_NAMES.get(condition.__name__, [condition.__name__.replace("_", " ")])
+    assert [name for name in found if f'"{name}"' not in getsource(getmodule(condition))] == []
+    return " or ".join(f"`{name}`" for name in found)
+
+
+def test_the_manual_names_each_alert():
+    alerts = set()
+    for file in ROOT.glob("provd/**/*.py"):
+        source = file.read_text()
+        constants = dict(re.findall(r'(?m)^([A-Z_]+) = "(\w+)"$', source))
+        for text, constant in re.findall(r'\bAlert\(\s*name=(?:"(\w+)"|([A-Z_]+),)', source):
+            alerts.add(text or constants[constant])
+    assert {"quorum", "guest_off"} <= alerts
+    section = (ROOT / "deploy/docs/alerts.md").read_text().partition("## Checks\n")[0]
+    assert sorted(name for name in alerts if f"`{name}`" not in section) == []
+
+
 async def names(parts):
     yield ("Before a node goes down for a reboot, a maintenance, a rebuild or a removal, provd checks:")
     checks = [summary(check.__doc__).partition(". ")[0].rstrip(".") for check in CONDITIONS]
     assert [text for text in checks if not text.startswith("Check ")] == []
-    yield "\n".join(f"- {text.removeprefix('Check ')}" for text in checks)
-    yield "`provd host rebuild HOST --dry-run --verbose` shows them with the checks of an installation."
+    yield "\n".join(
+        f"- {check_names(condition)}: {text.removeprefix('Check ')}"
+        for condition, text in zip(CONDITIONS, checks, strict=True)
+    )
+    yield (
+        "`provd host rebuild HOST --dry-run -o json` adds the checks of an installation. "
+        "Each has its `name` there, which the API takes in `force_only`."
+    )
     yield "## Background jobs"
     yield (
         "provd alerts you if a job has not succeeded for too long. "
