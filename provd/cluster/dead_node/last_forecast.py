@@ -29,10 +29,12 @@ def with_last_forecast(
         and not guest.needs_older_backup
     ]
     if backups := [
-        (when, guest.data_at, guest.backup) for when, guest in seen if guest.backup and guest.data_at
+        (when, guest.data_at, guest.backup, how_old(guest.data_at, at, guest.earliest))
+        for when, guest in seen
+        if guest.backup and guest.data_at
     ]:
-        seen_at, data_at, backup = max(backups)
-        hint = f"The forecast of {age(seen_at, at)} ago saw the backup {backup}, now {how_old(data_at, at)}."
+        seen_at, _, backup, words = max(backups)
+        hint = f"The forecast of {age(seen_at, at)} ago saw the backup {backup}, now {words}."
         keys = {volume.key for _, guest in seen for volume in guest.volumes if volume.origin is Origin.BACKUP}
         return evolve(recovery, message=f"{recovery.message} {hint}", seen_in_backup=frozenset(keys))
     if {guest.origin for _, guest in seen} == {Origin.NOTHING}:

@@ -52,9 +52,22 @@ def range_of(at: datetime, now: datetime, modified: datetime | None = None) -> T
     return TimeRange(ANY_TIME, at) if at > now + TOLERANCE else None
 
 
-def how_old(at: datetime, now: datetime) -> str:
-    """Return the age of a copy, like `3 h old`, or that its time is in the future."""
-    return f"dated {age(now, at)} in the future" if at > now + TOLERANCE else f"{age(at, now)} old"
+def earliest_of(copy: Dated) -> datetime | None:
+    """Return the earliest possible time of a copy, or None if its time is certain."""
+    return copy.time_range.earliest if copy.time_range is not None else None
+
+
+def older_limit(at: datetime, now: datetime, earliest: datetime | None = None) -> datetime | None:
+    """Return the time from which a summary counts the age of a copy, or None if that is unknown."""
+    limit = earliest or at
+    return limit if ANY_TIME < limit <= now + TOLERANCE else None
+
+
+def how_old(at: datetime, now: datetime, earliest: datetime | None = None) -> str:
+    """Return the age of a copy, like `3 h old`, or `up to 9 h old` if it can be from an `earliest` time."""
+    if limit := older_limit(at, now, earliest):
+        return f"{'up to ' if limit < at else ''}{age(limit, now)} old"
+    return f"dated {age(now, at)} in the future" if at > now + TOLERANCE else "of unknown age"
 
 
 def time_warning(what: str, copy: Dated, now: datetime) -> str:

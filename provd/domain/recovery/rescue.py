@@ -105,6 +105,8 @@ class PlannedGuest:
     target: str = ""
     data_at: datetime | None = None
     """The time of its replica or backup. None: its data is current, or its backup is chosen later."""
+    earliest: datetime | None = None
+    """The earliest time that `data_at` can mean. None: that is certain."""
     backup: str = ""
     losses: tuple[Loss, ...] = ()
     """What it comes without."""

@@ -15,6 +15,7 @@ from provd.cluster.storage.location import Location, backups_in
 from provd.cluster.storage.survival import NodeLoss, Survival, survives
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Place
+from provd.domain.guests.copy_time import earliest_of
 from provd.domain.recovery.forecast.expendable import EXCLUDE_PATH
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, Origin, VolumeForecast, Way
 from provd.proxmox.read.backups import ListedBackup
@@ -35,11 +36,19 @@ class RemainingData:
 
     origin: Origin
     data_at: datetime | None = None
+    earliest: datetime | None = None
 
     def as_volume(self, key: str, name: str) -> VolumeForecast:
         """Return this result as the forecast for the volume with that key and name."""
         survives = self.origin in (Origin.SHARED, Origin.DATA_DISK)
-        return VolumeForecast(key=key, name=name, origin=self.origin, data_at=self.data_at, survives=survives)
+        return VolumeForecast(
+            key=key,
+            name=name,
+            origin=self.origin,
+            data_at=self.data_at,
+            earliest=self.earliest,
+            survives=survives,
+        )
 
 
 @frozen(kw_only=True, eq=False)
@@ -143,7 +152,9 @@ class SimulatedRecoveryReader(RecoveryReader):
                 (remainder.origin for remainder in remainders), key=list(Origin).index, default=Origin.NOTHING
             )
             return RemainingData(
-                worst, min((remainder.data_at for remainder in remainders if remainder.data_at), default=None)
+                worst,
+                min((remainder.data_at for remainder in remainders if remainder.data_at), default=None),
+                min(filter(None, (left.earliest or left.data_at for left in remainders)), default=None),
             )
         if not location.is_exported_by(self.node):
             if self._may_stop(storage, location):
@@ -224,8 +235,8 @@ class SimulatedRecoveryReader(RecoveryReader):
         if self.opens_older_backups and volume.origin is Origin.NOTHING:
             for listed in self.opened:
                 if listed.volume == volume.older_backup:
-                    return RemainingData(Origin.BACKUP, listed.at)
-        return RemainingData(volume.origin, volume.data_at)
+                    return RemainingData(Origin.BACKUP, listed.at, earliest_of(listed))
+        return RemainingData(volume.origin, volume.data_at, volume.earliest)
 
     def _may_stop(self, storage: StorageDefinition | None, location: Location) -> bool:
         """Whether a shared storage that does not name its server may need the node."""

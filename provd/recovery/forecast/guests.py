@@ -13,7 +13,7 @@ from provd.cluster.dead_node.backup_search import read_ahead
 from provd.cluster.dead_node.boot_disk import boot_disk
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Backup, GuestCondition, MissingRoom, Place, Replica, VolumeCondition
-from provd.domain.guests.copy_time import time_warning
+from provd.domain.guests.copy_time import earliest_of, time_warning
 from provd.domain.guests.data_sources import Source, rank_sources
 from provd.domain.guests.recovery_options import in_older_backups
 from provd.domain.recovery.forecast.result import (
@@ -367,9 +367,8 @@ async def _volume(
         left = RemainingData(Origin.UNKNOWN)
     found = left.as_volume(volume.key, volume.name)
     if not volume.is_found and copy is not None and volume.key in copy.holds:
-        return evolve(
-            found, origin=Origin.BACKUP if isinstance(copy, Backup) else Origin.REPLICA, data_at=copy.at
-        )
+        origin = Origin.BACKUP if isinstance(copy, Backup) else Origin.REPLICA
+        return evolve(found, origin=origin, data_at=copy.at, earliest=earliest_of(copy))
     return found
 
 

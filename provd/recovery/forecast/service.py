@@ -82,14 +82,16 @@ class Forecasts:
     def current(self) -> list[NodeForecast]:
         """Return each node's last forecast, with the expendable marks applied and the reason if it is stale.
 
-        It queries no other machine.
+        A node in maintenance does not list the guests that have left it. It queries no other machine.
         """
         last = self.app_state.store.read_cached(forecasts.everyone)
         nodes = self._nodes()
         marks = self.marks()
         found = (last.get(name) or NodeForecast(node=name, at=now()) for name in sorted({*last, *nodes}))
         return [
-            evolve(with_marks(forecast, marks), problem=self._why_stale(forecast, nodes))
+            evolve(
+                with_marks(self._as_emptied(forecast, nodes), marks), problem=self._why_stale(forecast, nodes)
+            )
             for forecast in found
         ]
 
@@ -108,10 +110,7 @@ class Forecasts:
 
     def has_other_guests(self, last: NodeForecast) -> bool:
         """Whether guests have come to a node or moved away since its last forecast."""
-        nodes = self.app_state.store.read_cached(homes)
-        name = last.node.lower()
-        own = (guest.vmid for guest in guests_in([last]) if guest.node == last.node)
-        return any(nodes.get(vmid, name) != name for vmid in own) or bool(self._arrived_guests(last))
+        return bool(self._departed_guests(last) or self._arrived_guests(last))
 
     def marks(self) -> Sequence[Mark]:
         """Return the marks with which the owner has declared guests or volumes expendable."""
@@ -201,8 +200,41 @@ class Forecasts:
         offline = (report for report in nodes.values() if report.health.status is Status.OFFLINE)
         if gone := [report.name for report in offline if (report.reading.away_since or last.at) > last.at]:
             return f"{listed(gone)} went offline after the last check"
-        new = self._arrived_guests(last)
-        return f"{listed(new)} came there after the last check" if new else ""
+        if new := self._arrived_guests(last):
+            return f"{listed(new)} came there after the last check"
+        left = self._departed_guests(last).values()
+        return f"{listed(left)} moved away after the last check" if left else ""
+
+    def _departed_guests(self, last: NodeForecast) -> dict[int, str]:
+        """Return the labels of the guests that have moved to another node since its last forecast, by ID."""
+        nodes = self.app_state.store.read_cached(homes)
+        name = last.node.lower()
+        own = (guest for guest in guests_in([last]) if guest.node == last.node)
+        return {guest.vmid: guest.label for guest in own if nodes.get(guest.vmid, name) != name}
+
+    def _as_emptied(self, last: NodeForecast, nodes: Mapping[str, NodeReport]) -> NodeForecast:
+        """Return the forecast of a node in maintenance without the guests that have left. Others stay whole.
+
+        Such a node may be off for days, and gets no new forecast then.
+        """
+        node = nodes.get(last.node.lower())
+        if node is None or node.health.status is not Status.MAINTENANCE:
+            return last
+        left = self._departed_guests(last).keys()
+
+        def remaining(effects: Sequence[Effect]) -> tuple[Effect, ...]:
+            return tuple(effect for effect in effects if not (effect.guests and left >= set(effect.guests)))
+
+        scenarios = (
+            evolve(
+                scenario,
+                guests=tuple(guest for guest in scenario.guests if guest.vmid not in left),
+                stops=remaining(scenario.stops),
+                obstacles=remaining(scenario.obstacles),
+            )
+            for scenario in last.scenarios
+        )
+        return evolve(last, scenarios=tuple(scenarios))
 
     def _arrived_guests(self, last: NodeForecast) -> list[str]:
         """Return the labels of the guests that have come to a node since its last forecast."""

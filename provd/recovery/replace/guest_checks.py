@@ -7,7 +7,7 @@ from datetime import datetime
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.failures import NoAnswer
-from provd.domain.guests.copy_time import how_old
+from provd.domain.guests.copy_time import earliest_of, how_old
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.recovery.move import prepare_again
@@ -165,13 +165,15 @@ def _heading(plan: GuestPrediction, found: GuestRecovery) -> str:
 def _age(some: Sequence[GuestRecovery], at: datetime) -> str:
     """Return a clause with the age of the oldest copy that these guests need, or "" if they need none."""
     times = [
-        copy.at
+        (earliest_of(copy) or copy.at, copy.at)
         for found in some
         if found.recovery_option not in _INTACT and (copy := found.backup or found.replica)
     ]
     if not times:
         return ""
-    return f" that is {'up to ' if len(times) > 1 and min(times) <= at else ''}{how_old(min(times), at)}"
+    earliest, dated = min(times)
+    words = how_old(dated, at, earliest)
+    return f" that is {'up to ' if times[1:] and words[0].isdigit() else ''}{words}"
 
 
 def _with_jobs(found: GuestRecovery) -> str:

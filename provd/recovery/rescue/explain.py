@@ -187,6 +187,7 @@ def placed(
         source=copy.data.kind,
         target=place.target,
         data_at=copy.data.at,
+        earliest=copy.data.earliest,
         backup=copy.backup,
         losses=option.losses,
         storages=dict(place.storages),

@@ -7,7 +7,7 @@ from attrs import evolve, field, frozen
 
 from provd.cluster.dead_node.is_dead import OLD_SYSTEM
 from provd.domain.checks import Check
-from provd.domain.guests.copy_time import how_old
+from provd.domain.guests.copy_time import how_old, older_limit
 from provd.domain.guests.data_sources import Source
 from provd.domain.guests.last_guests import LastGuest
 from provd.domain.recovery.forecast import words
@@ -86,9 +86,7 @@ def _from_forecast(row: OutageRow, guest: GuestForecast, at: datetime) -> Outage
         *(loss.key for loss in real_losses(guest.without)),
     ]
     return evolve(
-        row,
-        source=_with_age(words.source(guest), guest.data_at, at),
-        loses_since=guest.data_at,
+        _with_source(row, words.source(guest), guest, at),
         warning=_missing_parts_text(dict.fromkeys(lacks)),
         note=f"It needs work by hand. {guest.message}" if guest.way is Way.BY_HAND else "",
     )
@@ -151,9 +149,7 @@ def _from_plan(
     if not starts and guest.verdict is not Verdict.BY_HA:
         notes.append("Stays off unless rescued with a guest that needs it." if guest.starts else "Stays off.")
     return evolve(
-        row,
-        source=_with_age(source, guest.data_at, at),
-        loses_since=guest.data_at,
+        _with_source(row, source, guest, at),
         warning=_missing_parts_text([loss.key for loss in real_losses(guest.losses)]),
         note=" ".join(notes),
         action="" if guest.verdict is Verdict.BY_HA else f"{verb} {guest.target}…",
@@ -169,9 +165,15 @@ def _targets_with_dependencies(guest: PlannedGuest, guests: Mapping[int, Planned
     return targets
 
 
-def _with_age(source: str, data_at: datetime | None, at: datetime) -> str:
-    """Append the age of the data to the name of its source, like `Replica, 5 min old`, if it is known."""
-    return f"{source}, {how_old(data_at, at)}" if data_at else source
+def _with_source(row: OutageRow, source: str, guest: GuestForecast | PlannedGuest, at: datetime) -> OutageRow:
+    """Fill in the source of the guest's data with its age, like `Replica, 5 min old`, and what that loses."""
+    if guest.data_at is None:
+        return evolve(row, source=source)
+    return evolve(
+        row,
+        source=f"{source}, {how_old(guest.data_at, at, guest.earliest)}",
+        loses_since=older_limit(guest.data_at, at, guest.earliest),
+    )
 
 
 def _missing_parts_text(keys: Collection[str]) -> str:

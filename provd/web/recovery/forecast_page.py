@@ -53,7 +53,7 @@ def forecast_context(forecasts: Sequence[NodeForecast], gaps: Sequence[Gap]) -> 
         "stakes": loss_sentences(nodes),
         # An anchor stays the same when other gaps close, so that open folds stay with their gap.
         "gaps": {gap: _anchor(gap.name, gap.subject, gap.message, gap.advice, *gap.nodes) for gap in gaps},
-        "checked_at": max((forecast.at for forecast in forecasts if forecast.scenarios), default=None),
+        "checked_at": min((forecast.at for forecast in forecasts if forecast.scenarios), default=None),
     }
 
 

@@ -186,12 +186,12 @@ def _guest_row(
 def _shown_recovery(guest: GuestForecast, forecast: NodeForecast) -> ShownRecovery:
     """Return a guest's recovery after one failure for the page: outcome, source, target and data age."""
     at = forecast.at
-    comes = guest.way is not Way.NONE
+    limit = words.data_limit(guest, at) if guest.way is not Way.NONE else None
     return ShownRecovery(
         outcome=guest.outcome,
         source=words.source(guest),
         target=words.target(guest, forecast),
-        age=Age(words.data_age(guest, at), bar(guest.data_at, at) if comes and guest.data_at else ()),
+        age=Age(words.data_age(guest, at), bar(limit, at) if limit else ()),
         is_outdated=any(
             volume.cause and volume.is_saved and not volume.is_expendable for volume in guest.volumes
         ),

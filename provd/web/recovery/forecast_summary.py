@@ -2,8 +2,9 @@
 
 from collections.abc import Sequence
 
-from provd.domain.guests.copy_time import TOLERANCE
+from provd.domain.guests.copy_time import ANY_TIME
 from provd.domain.recovery.forecast.result import GuestOutcome
+from provd.domain.recovery.forecast.words import data_limit
 from provd.domain.text.wording import age, listed
 from provd.web.recovery.forecast_rows import ShownNode
 
@@ -58,16 +59,18 @@ def _oldest_copy(nodes: Sequence[ShownNode]) -> list[str]:
     Empty if none has one.
     """
     copies = [
-        (guest.data_at, node.forecast.at, guest.label)
+        (data_limit(guest, node.forecast.at) or ANY_TIME, node.forecast.at, guest.label, guest.data_at)
         for node in nodes
         for scenario in node.forecast.scenarios
         for guest in scenario.guests
-        if guest.data_at and guest.data_at <= node.forecast.at + TOLERANCE and not guest.is_expendable
+        if guest.data_at and not guest.is_expendable
     ]
     if not copies:
         return []
-    data_at, at, label = min(copies)
+    limit, at, label, data_at = min(copies)
+    span = (
+        "an unknown time" if limit == ANY_TIME else f"{'up to ' if limit < data_at else ''}{age(limit, at)}"
+    )
     return [
-        "Changes since the last backup or replication would be lost: "
-        f"{age(data_at, at)} for {label} at the last check."
+        f"Changes since the last backup or replication would be lost: {span} for {label} at the last check."
     ]

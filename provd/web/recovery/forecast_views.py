@@ -42,6 +42,8 @@ class VolumeForecastView(TypedDict):
     origin: Origin
     data_at: Time | None
     """null: its data is current, or it has no copy."""
+    earliest: Time | None
+    """The earliest time that `data_at` can mean. null: that is certain. The year 1970: there is no limit."""
     older_backup: str
     """The guest comes without it, but this backup has an earlier state of it. Empty: none was found."""
     survives: bool
@@ -247,6 +249,7 @@ def _volume_view(volume: VolumeForecast) -> VolumeForecastView:
         "name": volume.name,
         "origin": volume.origin,
         "data_at": _time(volume.data_at),
+        "earliest": _time(volume.earliest),
         "older_backup": volume.older_backup,
         "survives": volume.survives,
         "cause": {

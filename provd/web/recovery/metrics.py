@@ -53,7 +53,7 @@ def _scenario_samples(scenario: Scenario, at: datetime) -> Iterator[Sample]:
     counts = Counter(guest.outcome for guest in scenario.guests)
     yield from (("guests", (outcome,), counts[outcome]) for outcome in GuestOutcome)
     needed = [guest for guest in scenario.guests if not guest.is_expendable]
-    if copied := [guest.data_at for guest in needed if guest.data_at]:
+    if copied := [guest.earliest for guest in needed if guest.earliest]:
         yield "data_age_seconds", (), max(0, (at - min(copied)).total_seconds())
     volumes = (volume for guest in needed for volume in guest.volumes if not volume.is_expendable)
     yield "unsaved_volumes", (), sum(not volume.is_saved for volume in volumes)

@@ -204,7 +204,7 @@ def _summary(guest: PlannedGuest, plan: RescuePlan) -> str:
     words = [f"to {guest.target}"]
     words.append("with its own disks" if guest.source is Source.SHARED else f"from a {guest.source}")
     if guest.data_at is not None:
-        words.append(how_old(guest.data_at, plan.at))
+        words.append(how_old(guest.data_at, plan.at, guest.earliest))
     if guest.after:
         labels = {other.vmid: other.label for other in plan.guests}
         words.append("after " + " and ".join(labels.get(vmid, f"guest {vmid}") for vmid in guest.after))

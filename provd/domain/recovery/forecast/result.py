@@ -126,6 +126,8 @@ class VolumeForecast:
     origin: Origin
     data_at: datetime | None = None
     """None: its data is current, or it has no copy."""
+    earliest: datetime | None = None
+    """The earliest time that `data_at` can mean. None: that is certain."""
     survives: bool = False
     """Its current data is left, even if a rescue starts the guest from a copy."""
     older_backup: str = ""
@@ -197,6 +199,12 @@ class GuestForecast:
             (volume.data_at for volume in self.volumes if volume.data_at and not volume.is_unused),
             default=None,
         )
+
+    @property
+    def earliest(self) -> datetime | None:
+        """The earliest time that its data can be from, which is `data_at` unless a time is uncertain."""
+        times = (volume.earliest or volume.data_at for volume in self.volumes if not volume.is_unused)
+        return min(filter(None, times), default=None)
 
     @property
     def outcome(self) -> GuestOutcome:

@@ -5,7 +5,7 @@ from datetime import datetime
 
 from attrs import evolve
 
-from provd.domain.guests.copy_time import TOLERANCE
+from provd.domain.guests.copy_time import older_limit
 from provd.domain.guests.recovery_options import in_older_backups
 from provd.domain.recovery.forecast.gaps import risk_of
 from provd.domain.recovery.forecast.result import (
@@ -122,10 +122,11 @@ def _answer(forecast: NodeForecast, scenario: Scenario) -> str:
         text += f" (the backup storage {listed(sorted(dying))} fails too)"
     if back and not set(outcomes) <= {*_FINE}:
         text += f", {len(back)} {_OUTCOMES[GuestOutcome.COMES_BACK][len(back) > 1]}"
-    elif times := [guest.data_at for guest in back if guest.data_at]:
+    elif limits := [data_limit(guest, forecast.at) for guest in back if guest.data_at]:
         storages = {guest.backup.partition(":")[0] for guest in back}
         place = f" from {min(storages)}" if len(storages) == 1 and "" not in storages else ""
-        text += f"{place} (data up to {age(min(times), forecast.at)} old)"
+        oldest = min(filter(None, limits)) if all(limits) else None
+        text += f"{place} (data {f'up to {age(oldest, forecast.at)} old' if oldest else 'of unknown age'})"
     return text + _reset(scenario)
 
 
@@ -175,16 +176,22 @@ def source(guest: GuestForecast) -> str:
     return _ORIGINS[guest.origin] + (f" on {place}" if place else "")
 
 
+def data_limit(guest: GuestForecast, at: datetime) -> datetime | None:
+    """Return the earliest possible time of a guest's backup or replica, or None if there is no such time."""
+    return guest.data_at and older_limit(guest.data_at, at, guest.earliest)
+
+
 def data_age(guest: GuestForecast, at: datetime) -> str:
-    """Return how old the guest's recovered data would be: `9 h`, `Current`, `Lost` or `Unknown`.
+    """Return how old the guest's recovered data would be: `9 h`, `Up to 9 h`, `Current`, `Lost` or `Unknown`.
 
     `at` is the time of the forecast, since later copies are not known.
     """
     if guest.way is Way.NONE:
         return "Unknown" if guest.origin is Origin.UNKNOWN else "Lost"
-    if guest.data_at and guest.data_at > at + TOLERANCE:
-        return "Unknown"
-    return age(guest.data_at, at) if guest.data_at else "Current"
+    if guest.data_at is None:
+        return "Current"
+    limit = data_limit(guest, at)
+    return f"{'Up to ' if limit < guest.data_at else ''}{age(limit, at)}" if limit else "Unknown"
 
 
 def target(guest: GuestForecast, forecast: NodeForecast) -> str:
