@@ -6,7 +6,7 @@
 //   data-host                   the page ends when this host is removed
 //   data-every                  seconds after which it is requested in any case
 // In the content:
-//   data-keep                   belongs to the scripts and is never changed here
+//   data-keep                   belongs to the scripts and is not changed here, unless the attribute gets another value
 
 import { Problem } from "../common/api.js";
 import { tick } from "../common/clock.js";
@@ -41,7 +41,8 @@ function isBusy(element) {
 }
 
 // Idiomorph pairs elements without an id by their tag. A kept one must not swallow a new neighbour.
-const isKept = (old, next) => old.matches("[data-keep]") && (old.id || next.matches("[data-keep]"));
+const isKept = (old, next) => old.matches("[data-keep]") && (old.id || next.matches("[data-keep]"))
+  && old.dataset.keep === (next.dataset.keep ?? old.dataset.keep);
 
 const MORPH = {
   callbacks: {
