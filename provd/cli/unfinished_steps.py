@@ -37,6 +37,8 @@ def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> No
     none = unfinished["cannot_repair"] if found["operation_id"] else "No step is unfinished."
     print_table(("step", "what is unfinished"), rows, none=none or "")
     if rows and unfinished.get("in_maintenance"):
+        if shutdown := unfinished.get("shutdown"):
+            click.echo(f"{shutdown['message']} {shutdown['advice']}".strip(), err=True)
         click.echo(
             f"It is in maintenance. To end it: provd host maintenance {found['hostname']} off", err=True
         )

@@ -31,6 +31,7 @@ from provd.recovery.repair.label import repair_label
 from provd.recovery.rescue.alerts import of_missing_replicas
 from provd.status import own_checks
 from provd.status.hosts import attention_of, displayed_host
+from provd.status.maintenance import of_guests_in_maintenance
 from provd.status.server_types import of_server_types
 from provd.status.waits import delay_of
 from provd.store import activity, hosts, operations, unfinished_steps
@@ -85,6 +86,7 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: own_backup_alerts(parts.proxmox.connection.infrastructure_guests),
         lambda _: update_alerts(reports.values()),
         lambda _: support_alerts(reports.values(), now()),
+        lambda _: of_guests_in_maintenance(parts, reports),
         lambda _: _of_hosts(parts),
         lambda _: _of_rescued(parts),
         lambda _: read(of_missing_replicas),

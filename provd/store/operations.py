@@ -19,7 +19,7 @@ from provd.domain.hosts import Host, HostId, Mac, OperationId
 from provd.domain.lifecycle import ALL_STATES, State
 from provd.domain.operations import BY_PROVD, UNEXPLAINED, Kind, Operation, Outcome, UnfinishedStep
 from provd.store import hosts
-from provd.store.database import ROWS_KNOWN, Db, parse_timestamp, timestamp
+from provd.store.database import ROWS_KNOWN, Db, now, parse_timestamp, timestamp
 from provd.store.rows import from_row
 
 DURATION_BOUNDS = (60, 300, 600, 900, 1200, 1800, 2700, 3600, 7200)
@@ -192,6 +192,12 @@ def active(db: Db) -> list[Operation]:
     return [
         _operation_from_row(row) for row in db.execute(f"{_OPERATION} WHERE outcome IS NULL ORDER BY +id")
     ]
+
+
+def has_ended_since(db: Db, moment: datetime, hostname: str | None = None) -> bool:
+    """Whether an operation, or one of this host, has ended between that moment and now."""
+    query = "SELECT 1 FROM operations WHERE finished_at BETWEEN ? AND ? AND hostname = coalesce(?, hostname)"
+    return db.execute(query, (timestamp(moment), timestamp(now()), hostname)).fetchone() is not None
 
 
 def latest(db: Db, limit: int, *, host_id: HostId | None = None) -> list[Operation]:

@@ -1,11 +1,15 @@
 """The hold on a guest that provd has migrated off its node."""
 
+from collections.abc import Iterable, Iterator
+from datetime import datetime
 from functools import partial
 
+from provd.domain.cluster.cluster import Guest
 from provd.domain.hosts import HostId
 from provd.operations.context import Context
 from provd.operations.holds import HoldKind, Holds
-from provd.store import hosts, unfinished_steps
+from provd.store import hosts, operations, unfinished_steps
+from provd.store.cluster import departures, maintenance
 from provd.store.database import Db
 from provd.store.guests import guests_away, known_guests
 from provd.store.guests.guests_away import Away
@@ -26,13 +30,51 @@ def forget_guest(db: Db, host_id: HostId, vmid: int) -> None:
     GUEST_AWAY.drop(db, host_id, [str(vmid)])
 
 
+def misplaced(
+    db: Db, guests: Iterable[Guest], seen_at: datetime
+) -> Iterator[tuple[HostId, int, Away | None]]:
+    """Yield each record that the cluster's list of guests contradicts: host, guest ID and the right record.
+
+    None: the guest was deleted or is back. In a maintenance, one that is back keeps its record, because it
+    has to leave again. Nothing is yielded if an operation may have moved a guest since the list was read.
+    """
+    recorded = guests_away.of(db, None)
+    if not recorded or departures.affected(db) or operations.has_ended_since(db, seen_at):
+        return
+    nodes = {guest.vmid: guest.node for guest in guests}
+    for vmid, away in recorded.items():
+        if (host_id := guests_away.home_of(db, vmid)) is None or operations.active_on(db, host_id):
+            continue
+        node = nodes.get(vmid)
+        is_home = node is not None and node.lower() == hosts.get(db, host_id).hostname
+        if is_home and not away.node:  # Its migration can outlast the operation.
+            continue
+        if node is None or (is_home and not maintenance.is_on(db, host_id)):
+            yield host_id, vmid, None
+        elif node != away.node:
+            yield host_id, vmid, Away(node, away.may_restart)
+
+
+def follow_guests(db: Db, guests: Iterable[Guest], seen_at: datetime) -> None:
+    """Correct the records of guests that were moved or deleted without provd."""
+    for host_id, vmid, away in list(misplaced(db, guests, seen_at)):
+        if away is None:
+            forget_guest(db, host_id, vmid)
+        else:
+            put_guest(db, host_id, vmid, away.node, may_restart=away.may_restart)
+
+
 def _describe(db: Db, held: Holds) -> str:
     label = partial(known_guests.label, db)
+    recorded = guests_away.of(db, held.host_id)
     places = ", ".join(
         f"{label(vmid)} on {away.node}" if away.node else f"possibly {label(vmid)}"
-        for vmid, away in guests_away.of(db, held.host_id).items()
+        for vmid, away in recorded.items()
+        if away.node != held.node
     )
-    return f"{GUESTS_AWAY}: {places}."
+    back = known_guests.labels(db, (vmid for vmid, away in recorded.items() if away.node == held.node))
+    sentences = [places and f"{GUESTS_AWAY}: {places}.", back and f"Back on {held.node}: {back}."]
+    return " ".join(filter(None, sentences))
 
 
 def _with_old_volumes(db: Db, host_id: HostId) -> set[int]:

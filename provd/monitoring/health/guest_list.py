@@ -1,4 +1,4 @@
-"""Keeps the list of guests current while somebody has the Overview open. Nothing is decided on it."""
+"""Keeps the list of guests current while the Overview is open, or a page or an alert names their places."""
 
 from contextlib import suppress
 from datetime import datetime, timedelta
@@ -7,9 +7,10 @@ import trio
 from attrs import define, field, frozen
 
 from provd.cluster import monitor
+from provd.cluster.drain.away import follow_guests, misplaced
 from provd.cluster.monitor import ClusterMonitor
 from provd.domain.cluster.cluster import Guest
-from provd.domain.errors import ClusterFailed
+from provd.domain.errors import ClusterFailed, StoreError
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.cluster.survey import read_guests
 from provd.store.database import now
@@ -53,6 +54,11 @@ class GuestList:
         at = now()
         return min(listings, key=lambda listing: abs(at - listing.at), default=None)
 
+    @property
+    def current(self) -> Listing | None:
+        """The most recent list of guests, or None if it is too old to describe the present."""
+        return listing if (listing := self.latest) is not None and listing.is_current(now()) else None
+
     def want(self) -> None:
         """Ask for a new list, without waiting for it."""
         self._wanted.set()
@@ -68,18 +74,17 @@ class GuestList:
     async def read(self) -> None:
         """Read the guest list if the cluster has quorum, and refresh open pages if it changed or was old.
 
+        It also corrects where provd has recorded the guests that it has migrated away.
         After a failure, the last list stays and grows old. The watch of the nodes reports the cause.
         """
         if not self.monitor.can_check:
             return
-        with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed):
+        with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed, StoreError):
             reached = await self.connection.reach()
             if reached.status.quorate:
-                before = self.latest
-                self._read = Listing(now(), await read_guests(reached.api))
-                if (
-                    before is None
-                    or not before.is_current(now())
-                    or set(before.guests) != set(self._read.guests)
-                ):
+                before = self.current
+                self._read = new = Listing(now(), await read_guests(reached.api))
+                if before is None or set(before.guests) != set(new.guests):
                     self.app_state.page_signal.notify()
+                if self.app_state.store.read(lambda db: any(misplaced(db, new.guests, new.at))):
+                    await self.app_state.change(lambda change: follow_guests(change.db, new.guests, new.at))

@@ -34,10 +34,11 @@ from provd.proxmox.ssh import certificate
 from provd.proxmox.ssh.host_keys import reported_keys
 from provd.store import operations
 from provd.store.admin import accounts
+from provd.store.cluster import departures, signs_of_life
 from provd.store.cluster import nodes as stored_nodes
-from provd.store.cluster import signs_of_life
 from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, now
+from provd.store.guests import guests_away
 from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import node_readings
 from provd.system.ssh.ssh_client import AuthRefused
@@ -177,6 +178,8 @@ class NodeWatch:
             if await self.observe(is_routine=True):
                 self.monitor.check_soon()
             await self._keep_surveyed()
+            if self._has_guests_to_follow():
+                self.guests.want()
             await self.app_state.background_jobs.report(WATCH)
             if self.unsaved is None:
                 await self.history.save_if_due(now())
@@ -203,6 +206,21 @@ class NodeWatch:
     def _active(self) -> set[int]:
         """Return the IDs of the active operations."""
         return {operation.id for operation in self.app_state.store.read_cached(operations.active)}
+
+    def _has_guests_to_follow(self) -> bool:
+        """Whether a guest of a dead node is down, or else whether guests are away or a node is in
+        maintenance while no operation moves guests.
+        """
+        reports = self.reports().values()
+        if any(
+            node.health.status is Status.OFFLINE and node.reading.contact is Contact.OFFLINE and guest.is_down
+            for node in reports
+            for guest in node.reading.guests
+        ):
+            return True
+        read = self.app_state.store.read_cached
+        in_maintenance = any(node.health.status is Status.MAINTENANCE for node in reports)
+        return (in_maintenance or bool(read(guests_away.of, None))) and not read(departures.affected)
 
     def _is_calm(self) -> bool:
         """Whether no operation is active, and neither the last survey nor poll has found HA maintenance."""
@@ -310,13 +328,18 @@ class NodeWatch:
                 await self._update(name, partial(self._as_surveyed, name))
 
     def _as_surveyed(self, name: str, old: Reading) -> Reading:
-        """Return the node's reading with release and guests from the latest survey, if that has the node."""
+        """Return the node's reading with release and guests from the latest survey, if that has the node.
+
+        The guests of an offline node also follow a newer list. One that this lacks may be in a restore.
+        """
         survey = self._survey
         if survey is None or survey.cluster is None or (node := survey.cluster.node(name)) is None:
             return old
         guests = old.guests
         if survey.guests is not None:
-            guests = last_guests.track_guests(name, guests, survey.guests, is_online=node.online)
+            newer = self.guests.latest if not node.online else None
+            listed = {guest.vmid: guest for guest in (*survey.guests, *(newer.guests if newer else ()))}
+            guests = last_guests.track_guests(name, guests, listed.values(), is_online=node.online)
         return evolve(old, release=survey.releases.get(node.name, old.release), guests=guests)
 
 

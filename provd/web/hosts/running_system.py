@@ -13,9 +13,9 @@ from provd.domain.health import Contact
 from provd.domain.hosts import Host, HostId, IPAddress
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.provisioning.products import Product
-from provd.monitoring.health import nodes
 from provd.parts import Parts
 from provd.store import images
+from provd.store.monitoring import node_readings
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import Time, rfc3339
 
@@ -31,7 +31,7 @@ class RunningSystem:
     port: int
     release: str
     online: bool | None = None
-    """Whether the cluster lists the node as online. None: the cluster does not list it."""
+    """Whether provd last saw the node online. None: the cluster does not list it."""
     guests: tuple[Guest, ...] | None = None
     checked_at: datetime | None = None
 
@@ -79,15 +79,15 @@ def blueprint(parts: Parts) -> Blueprint:
     async def show_system(host_id: HostId) -> SystemStatus:
         """Show the release and the guests of a host, from the last check of the cluster."""
         system = running_system(parts, host := parts.app_state.host(host_id))
-        if system is not None and (report := parts.store.read_cached(nodes.reports).get(host.hostname)):
-            system = _with_contact(system, report.reading.contact)
+        if system is not None and _contact(parts, host) in (Contact.UNKNOWN, Contact.UNLISTED):
+            system = evolve(system, online=None)
         return {"system": _view(system) if system is not None else None}
 
     return routes
 
 
 def running_system(parts: Parts, host: Host) -> RunningSystem | None:
-    """Return the address, release and guests of the system on a host, from the last check of the cluster.
+    """Return the address, release and guests of the system on a host, from the latest observations.
 
     For a ready host that is no node, it has what provd installed. None if provd knows no system, or an
     operation is changing the host's state.
@@ -99,14 +99,22 @@ def running_system(parts: Parts, host: Host) -> RunningSystem | None:
     survey = last.survey if last is not None else None
     node = survey.cluster.node(host.hostname) if survey is not None and survey.cluster is not None else None
     if survey is not None and node is not None:
-        guests = [guest for guest in survey.guests or () if guest.node == node.name and not guest.template]
+        contact = _contact(parts, host)
+        is_unclear = contact in (None, Contact.UNKNOWN, Contact.UNLISTED)
+        listing = parts.monitoring.node_watch.guests.latest
+        # A node that is not online may be listed from before, or by a node whose own list is old.
+        guests = [
+            guest if contact in (None, Contact.ONLINE) else evolve(guest, status="unknown")
+            for guest in (listing.guests if listing else ())
+            if guest.node == node.name and not guest.template
+        ]
         release = survey.releases.get(node.name)
         return RunningSystem(
             address=node.address or host.ip,
             port=port,
             release=f"{Product.PVE.label} {release}" if release else "",
-            online=node.online,
-            guests=tuple(sorted(guests, key=lambda guest: guest.vmid)) if survey.guests is not None else None,
+            online=node.online if is_unclear else contact is Contact.ONLINE,
+            guests=tuple(sorted(guests, key=lambda guest: guest.vmid)) if listing else None,
             checked_at=survey.at,
         )
     if host.state is not State.READY:
@@ -120,19 +128,10 @@ def running_system(parts: Parts, host: Host) -> RunningSystem | None:
     )
 
 
-def _with_contact(system: RunningSystem, contact: Contact) -> RunningSystem:
-    """Return the system with `online` set from the health monitor's contact with the node.
-
-    Unless the node is online, the status of its guests is unknown. The last survey can be old, or come from a
-    node whose own list is.
-    """
-    if contact is Contact.ONLINE:
-        return evolve(system, online=True)
-    return evolve(
-        system,
-        online=None if contact in (Contact.UNKNOWN, Contact.UNLISTED) else False,
-        guests=system.guests and tuple(evolve(guest, status="unknown") for guest in system.guests),
-    )
+def _contact(parts: Parts, host: Host) -> Contact | None:
+    """Return the result of the last poll of the node, which is newer than the last survey, or None."""
+    reading = parts.store.read_cached(node_readings.everyone).get(host.hostname)
+    return reading.contact if reading is not None else None
 
 
 def _view(system: RunningSystem) -> SystemView:

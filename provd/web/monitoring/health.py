@@ -14,6 +14,7 @@ from provd.status.alerts import (
     alerts_of,
     all_alerts,
 )
+from provd.store.database import now
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import NodeHealthView, Time, health_view, rfc3339
 
@@ -59,6 +60,8 @@ class ClusterHealthView(TypedDict):
     accepted: Sequence[ConcernView]
     """The conditions that the owner lives with."""
     nodes: Sequence[NodeHealthView]
+    is_current: bool
+    """False: provd has not polled the nodes lately, as after its start, so their health is from before."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -97,6 +100,7 @@ def cluster_health_view(parts: Parts, found: Sequence[Alert]) -> ClusterHealthVi
         "attention": [alert_view(alert) for alert in found],
         "accepted": accepted_views(parts),
         "nodes": [health_view(report) for report in parts.monitoring.node_watch.reports().values()],
+        "is_current": parts.monitoring.node_watch.history.is_watching(now()),
     }
 
 

@@ -6,14 +6,19 @@ from typing import TypedDict
 
 from quart import Blueprint, g
 
+from provd.cluster.drain.away import GUESTS_AWAY
+from provd.domain.checks import CheckView, check_view
 from provd.domain.hosts import Host, HostId
 from provd.operations.unfinished import dismiss
 from provd.parts import Parts
 from provd.recovery.repair.operation import why_no_repair
+from provd.status.maintenance import shutdown_check
 from provd.store import operations, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.web.http.endpoints import endpoint
-from provd.web.json_views import LeftoverView
+from provd.web.json_views import LeftoverView, Time, rfc3339
+
+UNSEEN = "provd cannot list the guests now, so they may have moved since."
 
 
 class LeftoverList(TypedDict):
@@ -23,18 +28,31 @@ class LeftoverList(TypedDict):
     """Why a repair is not possible."""
     in_maintenance: bool
     """Then its end resolves what it has changed."""
+    shutdown: CheckView | None
+    """Whether you can shut the node down now. null: it is not in maintenance."""
+    guests_checked_at: Time | None
+    """When provd last listed the guests of the cluster."""
 
 
 def unfinished_steps_view(parts: Parts, host: Host) -> LeftoverList:
     """Return a host's unfinished steps, and why they cannot be repaired, if so. A busy host lists none."""
     in_maintenance = parts.store.read(lambda db: maintenance.is_on(db, host.id))
-    if busy := parts.store.read(lambda db: operations.busy(db, host)):
-        return {"leftovers": [], "cannot_repair": busy, "in_maintenance": in_maintenance}
-    steps = parts.store.read(lambda db: unfinished_steps.of(db, host.id))
+    busy = parts.store.read(lambda db: operations.busy(db, host))
+    steps = [] if busy else parts.store.read(lambda db: unfinished_steps.of(db, host.id))
+    obstacle = busy or parts.store.read(lambda db: why_no_repair(db, parts.proxmox.access, host))
+    watch = parts.monitoring.node_watch
+    listing = watch.guests.latest
+    shutdown = shutdown_check(parts, host.hostname, watch.reports()) if in_maintenance else None
+
+    def with_doubt(message: str) -> str:
+        return f"{message} {UNSEEN}" if GUESTS_AWAY in message and watch.guests.current is None else message
+
     return {
-        "leftovers": [{"step": step.step, "message": step.message} for step in steps],
-        "cannot_repair": parts.store.read(lambda db: why_no_repair(db, parts.proxmox.access, host)) or None,
+        "leftovers": [{"step": step.step, "message": with_doubt(step.message)} for step in steps],
+        "cannot_repair": obstacle or None,
         "in_maintenance": in_maintenance,
+        "shutdown": check_view(shutdown) if shutdown else None,
+        "guests_checked_at": rfc3339(listing.at) if listing else None,
     }
 
 

@@ -81,7 +81,7 @@ class OldVolumes:
 
 
 def return_card(parts: Parts, host: Host) -> dict[str, object]:
-    """Return the data for the card that offers to return a node's rescued guests: their names and counts.
+    """Return the data for the card that offers to return a node's rescued guests: their places and counts.
 
     Empty if the host has no rescued guests or old volumes, or is not online.
     """
@@ -89,7 +89,15 @@ def return_card(parts: Parts, host: Host) -> dict[str, object]:
     if host.id not in parts.store.read_cached(failback.hosts) or host.hostname not in online_nodes(parts):
         return {}
     guests, unused_volumes = read(lambda db: (failback.of(db, host.id), failback.unused_volumes(db, host.id)))
-    names = listed([guest.label for guest in guests.values()])
+    listing = parts.monitoring.node_watch.guests.current
+    nodes = {guest.vmid: guest.node for guest in listing.guests} if listing else {}
+
+    def place(vmid: int) -> str:
+        if vmid not in nodes:
+            return "no longer exists" if listing else "is on an unknown node"
+        return f"is {'already ' if nodes[vmid].lower() == host.hostname else ''}on {nodes[vmid]}"
+
+    names = listed([f"{guest.label} {place(vmid)}" for vmid, guest in guests.items()])
     return {"guests": len(guests), "names": names, "volumes": len(unused_volumes)}
 
 
