@@ -1,6 +1,7 @@
 """Decides from the latest observations whether a node in maintenance can be shut down."""
 
 from collections.abc import Iterator, Mapping
+from functools import partial
 
 from attrs import evolve
 
@@ -20,8 +21,10 @@ def shutdown_check(parts: Parts, name: str, reports: Mapping[str, NodeReport]) -
     watch = parts.monitoring.node_watch
     contact = reports[name].reading.contact if name in reports else Contact.UNKNOWN
     listing = watch.guests.current
-    if listing is not None and parts.store.read(lambda db: operations.has_ended_since(db, listing.at, name)):
-        listing = None
+    if listing is not None and parts.store.read(
+        partial(operations.has_ended_since, moment=listing.at, hostname=name)
+    ):
+        listing = None  # It can show guests that the operation has moved away.
     guests = [guest for guest in listing.guests if guest.node.lower() == name] if listing else []
     if contact is Contact.OFFLINE:
         left = listed([guest.label for guest in guests if not guest.template])
