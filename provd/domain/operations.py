@@ -109,7 +109,7 @@ TRAITS: Mapping[Kind, Traits] = {
         _REBUILD,
         done="{host} was replaced",
         running="Nothing was changed yet. provd makes sure that the old system is off.",
-        stopped="Nothing was changed.",
+        stopped="No disk was erased.",
         again="replace",
         again_label="Replace again",
     ),

@@ -11,6 +11,7 @@ from provd.domain.operations import Operation, OperationOptions
 from provd.domain.steps import StepRow
 from provd.operations.context import Context, Services
 from provd.operations.step import Situation, Step
+from provd.store.database import Db
 from provd.store.host_changes import Change
 
 Hook = Callable[[Services, Change, Host, Operation], None]
@@ -45,6 +46,8 @@ class Definition:
     on_success: Hook = lambda *_: None
     on_failure: Hook = lambda *_: None
     """Runs when the operation ends after a failure or a cancellation."""
+    finished_later: Callable[[Db, Operation], frozenset[str]] = lambda *_: frozenset()
+    """Returns the unfinished steps that provd repairs by itself after a stop, once the node has rebooted."""
     explain: Callable[[Context, Reason], Reason] = lambda _, reason: reason
     """Completes the reason of a failure or cancellation, after the clean-up."""
     names_unfinished_steps: bool = True

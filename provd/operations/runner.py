@@ -405,7 +405,7 @@ class Operations:
             elif host_id is not None:
                 host = hosts.get(change.db, host_id)
                 self._workflow.on_failure(change, operation, host, outcome)
-                if host.state not in SETTLED and not host.is_test:
+                if fails_at_stop(host):
                     change.fact(host_id, Fact.BROKEN_OFF, "stopped: the host boots from its local disk")
             operations.close(change.db, operation.id, outcome, reason, change.at)
             how = ending(outcome, str(reason) if reason.cause else "")
@@ -439,6 +439,11 @@ async def open_operations(app_state: AppState, workflow: Workflow) -> AsyncItera
         with trio.move_on_after(STOP_SECONDS):
             await runner.wait_ended()
         nursery.cancel_scope.cancel(reason="provd stops")
+
+
+def fails_at_stop(host: Host) -> bool:
+    """Whether a failure or cancellation of its operation marks the host as failed."""
+    return host.state not in SETTLED and not host.is_test
 
 
 def explain(exc: Exception, operation: Operation) -> Reason:

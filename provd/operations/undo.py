@@ -33,9 +33,14 @@ def left_by(context: Context, skipped: Sequence[Step]) -> list[str]:
 
 def effects(context: Context, step: Step) -> Iterator[str]:
     """Yield the sentences for the cancel dialog about a step and its holds. Some can be empty."""
+    definition = context.services[Registry].kinds[context.operation.kind]
+    later = context.store.read(lambda db: definition.finished_later(db, context.operation))
     for held in _taken_in(context, step):
         kind = held.kind
-        if kept := _why_kept(context, step, held):
+        kept = _why_kept(context, step, held)
+        if held.step in later and (kept or kind.release is None):
+            yield f"{_describe(context, held)} provd undoes that when {held.node} is back from its reboot."
+        elif kept:
             yield kept
         elif kind.on_cancel is not None:
             yield kind.on_cancel(context, held)

@@ -15,6 +15,7 @@ from provd.provisioning.wipe.disks import check_idle_and_unprotected
 from provd.rehearsal import steps
 from provd.rehearsal.early_boot import despite_early_boot
 from provd.rehearsal.options import RehearsalOptions
+from provd.rehearsal.way_back import finished_after_reboot
 from provd.store import hosts
 from provd.store.baremetal import rehearsals
 from provd.store.host_changes import Change
@@ -72,5 +73,6 @@ REHEARSAL = Definition(
     options=RehearsalOptions,
     on_start=_start,
     on_failure=_end_offer,
+    finished_later=finished_after_reboot,
     strict=True,
 )

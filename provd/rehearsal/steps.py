@@ -147,6 +147,9 @@ async def _report(context: Context) -> None:
 
 REBOOT_INTO_PXE = evolve(reboot.RESTART_NODE, do=partial(reboot.request_reboot, prepare_boot=_select_pxe))
 REACH_INSTALLER = Step(
-    name="rehearse_installer", title="Start the installer, and give it no answer", do=_reach_installer
+    name="rehearse_installer",
+    title="Start the installer, and give it no answer",
+    do=_reach_installer,
+    on_cancel=lambda context: () if context.has_done(reboot.WAIT_FOR_BOOT.name) else [_reset_advice(context)],
 )
 REPORT = Step(name="report_rehearsal", title="Report the result", do=_report)

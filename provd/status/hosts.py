@@ -7,10 +7,10 @@ from attrs import evolve
 
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
-from provd.domain.operations import Operation
+from provd.domain.operations import Operation, Outcome
 from provd.parts import Parts
 from provd.status.waits import WaitAttention, wait_of
-from provd.store import activity, unfinished_steps
+from provd.store import activity, operations, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.store.database import Db
 
@@ -23,10 +23,19 @@ def displayed_host(parts: Parts, host: Host) -> Host:
 
     A cancellation that has changed nothing on a new machine needs no attention.
     """
-    is_new = host.state is State.FAILED and host.ip is None
-    if is_new and parts.store.read_cached(activity.cancelled_untouched, host.id):
-        return evolve(host, state=State.REGISTERED)
+    if host.state is State.FAILED and is_new_machine(parts, host):
+        last = parts.store.read_cached(_last_outcome, host.id)
+        return evolve(host, state=State.REGISTERED) if last is Outcome.CANCELLED else host
     return host
+
+
+def is_new_machine(parts: Parts, host: Host) -> bool:
+    """Whether the host has never had a system that provd knows of."""
+    return host.ip is None and parts.store.read_cached(activity.is_untouched, host.id)
+
+
+def _last_outcome(db: Db, host_id: HostId) -> Outcome | None:
+    return next((last.outcome for last in operations.latest(db, 1, host_id=host_id)), None)
 
 
 def unresolved_hosts(db: Db) -> Mapping[HostId, Attention]:

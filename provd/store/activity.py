@@ -279,12 +279,11 @@ def _select(db: Db, where: Mapping[str, int | None], order: str, limit: int) -> 
     return [from_row(row, Activity) for row in rows]
 
 
-def cancelled_untouched(db: Db, host_id: HostId) -> bool:
-    """Whether the host's last operation was cancelled, and it was never installed or a cluster node."""
+def is_untouched(db: Db, host_id: HostId) -> bool:
+    """Whether the host was registered, and never installed or a cluster node."""
     row = db.execute(
         """SELECT 1
-            WHERE (SELECT outcome FROM operations WHERE host_id = ?1 ORDER BY id DESC LIMIT 1) = 'cancelled'
-              AND EXISTS (SELECT 1 FROM activity WHERE host_id = ?1 AND before = 'registered')
+            WHERE EXISTS (SELECT 1 FROM activity WHERE host_id = ?1 AND before = 'registered')
               AND NOT EXISTS (SELECT 1 FROM activity WHERE host_id = ?1 AND after IN ('installing', 'ready'))
               AND NOT EXISTS (SELECT 1 FROM operations JOIN departures ON id = operation_id
                                WHERE host_id = ?1)""",

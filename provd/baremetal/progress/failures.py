@@ -42,9 +42,7 @@ def explain(
     """
     if operation.outcome not in (Outcome.FAILED, Outcome.CANCELLED):
         return None
-    milestone = MILESTONES.get(ended_in) if ended_in is not None else None
-    unchanged = milestone.left if milestone is not None else (TRAITS[operation.kind].stopped,)
-    left = [sentence.format(host=operation.hostname) for sentence in unchanged]
+    left = how_left(operation, ended_in)
     in_installer = ended_in in (State.PXE_BOOTED, State.INSTALLING)
     if installer_failed and in_installer and operation.outcome is Outcome.FAILED:
         left = []  # The reason says what the log shows about the disks.
@@ -59,6 +57,13 @@ def explain(
         lines=lines,
         advice=[*operation.reason.advice, *left],
     )
+
+
+def how_left(operation: Operation, failed_in: State | None) -> list[str]:
+    """Return the sentences on how an operation that stops leaves its host, which fails in this state."""
+    milestone = MILESTONES.get(failed_in) if failed_in is not None else None
+    left = milestone.left if milestone is not None else (TRAITS[operation.kind].stopped,)
+    return [sentence.format(host=operation.hostname) for sentence in left]
 
 
 def with_erased(left: Sequence[str], erased: Sequence[Activity]) -> list[str]:

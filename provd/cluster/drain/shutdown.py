@@ -170,6 +170,8 @@ async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
 
 
 def _stopped_on_cancel(context: Context, held: Holds) -> str:
+    if context.has_done("wait_for_boot"):
+        return f"{held.node} starts the guests that were shut down. Repair it if one stays off."
     if context.plans("restart_member"):
         return f"{held.node} goes on to shut its guests down, and then starts them again."
     return f"The guests that were shut down stay off until you repair {held.node}."

@@ -12,10 +12,7 @@ import trio
 from attrs import frozen
 
 from provd.cluster.ceph import steps as ceph
-from provd.cluster.drain import shutdown
-from provd.cluster.drain import steps as guests
 from provd.cluster.final_backup import restore as bring_back
-from provd.cluster.replication import steps as replication
 from provd.cluster.way_back import old_system
 from provd.cluster.way_back.enable import is_about_to_reboot, record_return
 from provd.cluster.way_back.record import note_system, update, what_changed
@@ -34,13 +31,12 @@ from provd.operations.runner import Operations
 from provd.operations.unfinished import unpin_if_restored
 from provd.recovery.repair.options import RepairOptions
 from provd.recovery.repair.way_back import RETURN_OLD_SYSTEM
-from provd.store import hosts, operations, steps, unfinished_steps
+from provd.rehearsal.way_back import AFTER_DRAIN, finished_after_reboot
+from provd.store import hosts, operations, unfinished_steps
 from provd.store.background_jobs.registry import ScheduledJob
-from provd.store.cluster import maintenance, way_back
+from provd.store.cluster import way_back
 from provd.store.database import Db
 from provd.store.host_changes import Change
-from provd.store.updates import pending
-from provd.updates.steps import fencing, reboot
 
 OLD_SYSTEMS = BackgroundJob(
     name="old_systems",
@@ -58,12 +54,7 @@ WRITE_SECONDS = 10.0
 MOST_REPAIRS = 3
 """How often provd tries the repair. A system that has just started may fail a read."""
 
-_AFTER_REBOOT = frozenset(step.name for step in (shutdown.START_AGAIN, fencing.ARM_HA, shutdown.RETURN_TO_HA))
-_AFTER_DRAIN = _AFTER_REBOOT | {
-    step.name
-    for step in (ceph.END_NOOUT, replication.RESUME_REPLICATION, guests.END_MAINTENANCE, guests.RETURN_GUESTS)
-}
-_AFTER_REBUILD = _AFTER_DRAIN | {
+_AFTER_REBUILD = AFTER_DRAIN | {
     step.name for step in (RETURN_OLD_SYSTEM, ceph.START_CEPH, bring_back.BRING_BACK)
 }
 
@@ -99,7 +90,7 @@ class OldSystems:
         with suppress(HostKeyMismatch):
             system = await old_system.probe(self.services.admin, context.node)
             if system is not None and before is not None and system.boot_id != before.boot_id:
-                unfinished = context.store.read(partial(_left_by_rehearsal, host_id=context.host_id))
+                unfinished = context.store.read(partial(finished_after_reboot, rehearsal=context.operation))
                 await self._repair(context, last, unfinished)
 
     async def _after_rebuild(
@@ -247,15 +238,7 @@ def _open_rehearsal(db: Db, host_id: HostId) -> Operation | None:
     rehearsal = next((operation for operation in recent if operation.kind is Kind.REHEARSAL), None)
     if rehearsal is None or rehearsal.active or not _allow_repair(recent[: recent.index(rehearsal)]):
         return None
-    has_rebooted = pending.progress(db, rehearsal.id).before_restart is not None
-    was_away = reboot.WAIT_FOR_BOOT.name in {row.name for row in steps.not_done(db, rehearsal.id)}
-    return rehearsal if has_rebooted and was_away and _left_by_rehearsal(db, host_id) else None
-
-
-def _left_by_rehearsal(db: Db, host_id: HostId) -> frozenset[str]:
-    """Return those of the host's unfinished steps that the end of a rehearsal would have resolved."""
-    own = _AFTER_REBOOT if maintenance.is_on(db, host_id) else _AFTER_DRAIN
-    return own & unfinished_steps.steps(db, host_id)
+    return rehearsal if finished_after_reboot(db, rehearsal) else None
 
 
 def _is_left_by_rebuild(db: Db, host_id: HostId) -> bool:

@@ -154,6 +154,15 @@ async def _undo_restart(context: Context) -> None:
             await pauses.wait()
 
 
+def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield what a cancellation does to a reboot that provd has requested."""
+    if update_progress(context).before_restart is not None and not context.has_done(WAIT_FOR_BOOT.name):
+        yield (
+            f"A reboot that has begun goes on. Otherwise provd calls it off, and the page of {context.node} "
+            "lists what is left to repair."
+        )
+
+
 def _restart_if_skipped(context: Context) -> str:
     """Return the warning that the node may still reboot if the undo is skipped. Empty once it has booted."""
     return "" if context.has_done(WAIT_FOR_BOOT.name) else f"{context.node} may still reboot."
@@ -308,6 +317,7 @@ RESTART_NODE = Step(
     do=request_reboot,
     is_irreversible=True,
     undo=Undo(_undo_restart, OFFLINE_SECONDS + 5, if_skipped=_restart_if_skipped),
+    on_cancel=_on_cancel,
 )
 WAIT_FOR_BOOT = Step(name="wait_for_boot", title="Wait until it has started", do=_wait_for_boot)
 CHECK_KERNEL = Step(name="check_kernel", title="Check its kernel", do=_check_kernel)

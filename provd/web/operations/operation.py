@@ -75,6 +75,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             else None,
             rehearsal=rehearsal_view(parts, operation.id) if operation.kind is Kind.REHEARSAL else None,
             machines=undecided_machines(parts, host.id) if host is not None and operation.active else (),
+            can_cancel=operation.active and (bool(operation.paused) or not operation.cleaning_up),
             can_resume=operation.can_resume,
             erases=operation.active and parts.sequencer.will_erase(operation),
             host=single_host_view(parts, host) if host is not None else None,

@@ -6,8 +6,7 @@ from typing import Any, TypedDict
 
 from attrs import evolve
 
-from provd.baremetal.progress.failures import explain, with_erased
-from provd.baremetal.progress.timeline import MILESTONES
+from provd.baremetal.progress.failures import explain, how_left, with_erased
 from provd.domain.activity import Activity, Event, Level
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.guests.last_guests import LastGuest
@@ -16,8 +15,9 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome, Traits
 from provd.domain.steps import StepRow
+from provd.operations.runner import fails_at_stop
 from provd.parts import Parts
-from provd.provisioning.rebuild.steps.join import cannot_be_added_again
+from provd.status.hosts import is_new_machine
 from provd.status.waits import lacks_password
 from provd.store import activity, hosts
 from provd.store.baremetal import selftests, wipes
@@ -209,18 +209,16 @@ def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]
     name = operation.hostname
     if operation.ending is Outcome.DONE:
         return [f"{name} keeps working. Guests that have not migrated back stay where they are."]
+    if operation.cleaning_up is not None:
+        return [f"The {operation.noun} has already stopped. provd finishes its clean-up."]
     effects = parts.sequencer.cancel_effects(operation)
-    if host.state not in MILESTONES or host.is_test:
-        return [*effects, TRAITS[operation.kind].stopped.format(host=name)]
+    if not fails_at_stop(host):
+        return [*effects, *how_left(operation, None)]
+    result = "stays without an installation" if is_new_machine(parts, host) else "is marked as failed"
     return [
-        f"{name} is marked as failed and boots from its local disk.",
-        *with_erased(
-            [text.format(host=name) for text in MILESTONES[host.state].left], _erased(parts, operation)
-        ),
+        f"{name} {result}, and boots from its local disk.",
+        *with_erased(how_left(operation, host.state), _erased(parts, operation)),
         *effects,
-        f"After that you can mark {name} as ready."
-        if parts.store.read(lambda db: cannot_be_added_again(db, host.id))
-        else f"After that you can {TRAITS[operation.kind].again} {name} again.",
     ]
 
 

@@ -12,6 +12,7 @@ import pytest
 from provd.domain.operations import Kind
 from provd.operation_registry import KINDS
 from scenarios.steps.faults import CAUSE, install
+from scenarios.steps.predictions import Prediction
 from scenarios.steps.promises import check_promises
 from scenarios.steps.scenarios import (
     FOR_MANUAL_INSTALL,
@@ -78,12 +79,14 @@ async def test_a_broken_step_keeps_the_promises(tmp_path, monkeypatch, scene, br
                 await world.kill()
                 continue
             if fault == "cancel":
-                await world.call("GET", f"/api/operations/{scenario.running}/progress")
+                prediction = await Prediction.read(scenario)
                 await world.call("POST", f"/api/operations/{scenario.running}/cancel")
             await scenario.wait()
             await check_result(scenario, step, fault)
             await scenario.after_return()
             await check_promises(scenario)
+            if fault == "cancel":
+                await prediction.check()
         if scenario.running:
             await world.start()
             await scenario.wait()

@@ -14,7 +14,7 @@ from provd.operations.context import INSTALLED, Context, Services
 from provd.operations.registry import Registry
 from provd.operations.step import Step, Undo
 from provd.provisioning.manual_install.adapt_steps import ADAPT
-from provd.provisioning.rebuild.steps.join import HOST_SECONDS, JOIN, has_joined, join_deadline, run_once
+from provd.provisioning.rebuild.steps.join import HOST_SECONDS, has_joined, join_deadline, run_once
 from provd.proxmox.ssh import key_removal
 from provd.proxmox.ssh.host import HostSsh
 from provd.proxmox.ssh.temporary_key import key_expiry
@@ -134,9 +134,12 @@ def _on_cancel(context: Context) -> Iterator[str]:
         yield "The tokens in the answer file stop working."
     if _has_key(context):
         yield f"provd deletes its temporary SSH key, and removes it from {host} if the host answers."
-        yield "After a cancellation, provd cannot continue without a reinstallation."
-        if manual_install_of(context) is not None and not context.has_done(JOIN.name):
+        if state in INSTALLED and context.store.read(lambda db: has_joined(db, context.host_id)):
+            yield f"To keep the new system, mark {host} as ready afterwards, and repair it."
+        elif manual_install_of(context) is not None:
             yield "You can start again onto the same system, without a new installation."
+        else:
+            yield "After a cancellation, provd cannot continue without a reinstallation."
     elif state is State.INSTALLED:
         yield f"provd deletes its temporary SSH key. The copy on {host} expires within a day."
     elif state not in SETTLED:
