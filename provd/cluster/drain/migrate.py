@@ -27,7 +27,7 @@ from provd.proxmox.context import OperationContext
 from provd.proxmox.read.placement.preconditions import afresh_if_refused, reusing_preconditions
 from provd.store import hosts
 from provd.store.database import Db
-from provd.store.guests import guests_away
+from provd.store.guests import guests_away, known_guests
 from provd.system.polling import Pauses
 from provd.system.ssh.ssh_client import AuthRefused
 
@@ -65,8 +65,8 @@ class GuestMigration:
     async def move_away(self, context: OperationContext, next_moves: NextMoves) -> None:
         """Migrate the node's guests away one at a time, and record where each one has gone.
 
-        After a failed migration, another target is tried. Raises `ClusterFailed` as soon as a guest has no
-        target. Those that have moved stay away.
+        After a failed migration, another target is tried. It warns of a planned guest that stays after all.
+        Raises `ClusterFailed` as soon as a guest has no target and cannot stay. The moved ones stay away.
         """
         departure = context.departure
         if departure is None or departure.guests is Guests.STAY:
@@ -95,9 +95,11 @@ class GuestMigration:
 
         refusals: dict[tuple[int, str], str] = {}
         started: set[int] = set()
+        unmoved: dict[int, Guest] = {}
         # A move can take hours, so the rest is planned again after each one.
         with reusing_preconditions() as known:
             while placements := await afresh_if_refused(plan_the_rest):
+                unmoved |= {move.guest.vmid: move.guest for move in placements}
                 guest = placements[0].guest
                 target = placements[0].target
                 await remember(guest, "")
@@ -113,16 +115,27 @@ class GuestMigration:
                     raise failure
                 if not failure:
                     await remember(guest, target)
+                    del unmoved[guest.vmid]
                 elif await has_stayed(guest):
                     known.forget()
                     if leave.HAS_STARTED in failure and guest.vmid not in started:
                         started.add(guest.vmid)
+                        message = f"{guest.label} has started since the plan, so provd plans its move again"
+                        await context.report(Event.GUEST_MOVES, message)
                         continue
                     refusals[guest.vmid, target] = failure
                     message = f"{guest.label} could not migrate to {target}: {failure}"
                     await context.report(Event.GUEST_MOVES, message, Level.WARNING)
                 else:
                     raise _not_migrated(guest, f"{target}: {failure}")
+        for guest in unmoved.values():
+            if await has_stayed(guest):
+                is_refused = any(vmid == guest.vmid for vmid, _ in refusals)
+                why = (
+                    "its migration has failed" if is_refused else "it has stopped, or has no target any more"
+                )
+                message = f"{guest.label} stays on {context.node}, because {why}"
+                await context.report(Event.GUEST_STAYS, message, Level.WARNING)
 
     async def require_fit_for_ha(self, context: OperationContext, objection: Objection) -> None:
         """Raise `ClusterFailed` if HA would return a guest that the host cannot run after maintenance."""
@@ -150,6 +163,10 @@ class GuestMigration:
             raise context.incomplete(Event.GUEST_STAYS, f"the guests did not migrate back: {exc}") from exc
         failures = []
         returning = [guest for guest in everything if guest.vmid in moved]
+        if gone := moved.keys() - {guest.vmid for guest in returning}:
+            names = context.store.read(lambda db: known_guests.labels(db, gone))
+            message = f"These guests do not return, because the cluster no longer has them: {names}"
+            await context.report(Event.GUEST_STAYS, message, Level.WARNING)
         with reusing_preconditions(ahead=returning) as known:
             for guest in returning:
                 try:

@@ -19,6 +19,7 @@ from provd.operations.holds import HoldKind, Holds
 from provd.operations.step import Situation, Step
 from provd.store import unfinished_steps
 from provd.store.database import Db
+from provd.store.guests import known_guests
 
 
 def _drains(situation: Situation) -> bool:
@@ -121,7 +122,7 @@ async def _end_maintenance_and_wait(context: Context) -> str:
     await _end_maintenance_if_fit(context)
     if not (away := await migration.wait_for_ha(context, expected)):
         return ""
-    names = ", ".join(map(str, sorted(away)))
+    names = context.store.read(lambda db: known_guests.labels(db, away))
     message = f"HA leaves these guests on other nodes, for example because of a rule: {names}"
     await context.report(Event.GUEST_STAYS, message, Level.WARNING)
     return message

@@ -113,9 +113,10 @@ async def test_a_machine_that_starts_just_before_its_migration_is_planned_again(
                 state.guests[0].status = "running"
         ended = await world.until_over(operation)
         assert ended["outcome"] == "done"
-        moves = [line for line in await world.messages(ended) if "VM 100" in line and "migrat" in line]
-        assert len(moves) == 2
-        assert moves[0] == moves[1]
+        first, why, second = [line for line in await world.messages(ended) if "VM 100" in line]
+        assert first.startswith("migrating")
+        assert "has started since the plan" in why
+        assert second == first
         assert [(guest.node != "pve3", guest.status) for guest in world.cluster.read().guests] == [
             (True, "running")
         ]
