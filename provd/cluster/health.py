@@ -11,6 +11,7 @@ from provd.domain.cluster.cluster import FIELDS, NOT_IN_CLUSTER, Cluster, Node, 
 from provd.domain.cluster.quorum import WITHOUT_QDEVICE, reboot_warning
 from provd.domain.errors import HostKeyMismatch, SshFailed
 from provd.domain.health import QDevice, Vote
+from provd.domain.text.channels import end_maintenance
 from provd.domain.text.wording import listed
 from provd.domain.updates.support import ended_support
 from provd.system.ssh.ssh_client import AuthRefused
@@ -297,8 +298,7 @@ def check_ha(survey: Survey) -> Iterator[Check]:
         yield warning(
             "HA",
             f"{name} is in HA maintenance, which does not end with a restart or rebuild.",
-            advice=f"When it is back, run `provd host maintenance {name.lower()} off`. If it is no host, "
-            f"run `ha-manager crm-command node-maintenance disable {name}`.",
+            advice=f"When it is back, {end_maintenance(name)}.",
         )
     for service in survey.ha_services or ():
         if service.state in ("error", "fence", "recovery"):

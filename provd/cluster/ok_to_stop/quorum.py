@@ -11,6 +11,7 @@ from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.cluster.quorum import Quorum, quorum_without
 from provd.domain.failures import NoAnswer
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.text.channels import end_maintenance
 from provd.domain.text.wording import listed
 from provd.proxmox.read.cluster.fencing import Fencing
 from provd.proxmox.read.cluster.qdevice import without_vote
@@ -264,7 +265,7 @@ def in_maintenance(nodes: Collection[str]) -> tuple[str, str]:
     names = sorted(nodes)
     return (
         f"{_are(names)} in maintenance and may be switched off",
-        f"End the maintenance of {listed(names)} first: `provd host maintenance {names[0].lower()} off`.",
+        f"End the maintenance of {listed(names)} first: {end_maintenance(names[0])}.",
     )
 
 

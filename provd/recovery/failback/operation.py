@@ -8,12 +8,14 @@ from attrs import evolve
 from provd.baremetal.protection import Protection
 from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, Conflict, DeadlinePassed, Invalid, Reason, SshFailed
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
 from provd.domain.recovery.failback import RescuedGuest, ReturnOrders, UnusedVolume
+from provd.domain.text.channels import see_old_volumes, use_button
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step, Undo
@@ -23,9 +25,11 @@ from provd.recovery.failback.execute import GuestFailback
 from provd.recovery.failback.options import FailbackOptions
 from provd.recovery.failback.suspend import CLIENT, SERVICE, GuestSuspension, pending, step_of
 from provd.store.database import Db
-from provd.store.guests import guest_progress, infrastructure_guests
+from provd.store.guests import guest_progress, guests_away, infrastructure_guests, known_guests
 from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
 from provd.store.recovery import failback
+from provd.store.unfinished_steps import guests_with_paused_replication
 
 
 def resolve_orders(db: Db, host: Host, orders: ReturnOrders) -> ReturnOrders:
@@ -112,6 +116,37 @@ async def _protect_old_volumes(context: Context, vmid: int) -> None:
             raise ClusterFailed(f"provd cannot protect its old volumes from replication: {error}")
 
 
+def _former_guests(db: Db, host: Host) -> set[int]:
+    """Return the guests that the host had before its rescue, and that provd is not going to return."""
+    rescued = failback.of(db, host.id)
+    if not rescued:
+        return set()
+    rescued_at = min(guest.at for guest in rescued.values())
+    backups = (backup for backup in config_backup.history(db, host.id) if backup.taken_at <= rescued_at)
+    former = set(next((backup.facts.guests for backup in backups), ()))
+    former |= {vmid for name, vmid in guests_with_paused_replication(db) if name == host.hostname}
+    return former - rescued.keys() - guests_away.of(db, host.id).keys()
+
+
+async def _report_other_guests(context: Context) -> list[str]:
+    """Log and return a warning for each guest of the host that is on another node, and was not rescued."""
+    name = context.host.hostname
+    former = context.store.read(lambda db: _former_guests(db, context.host))
+    guests: Sequence[Guest] = context.store.read(known_guests.everyone)
+    if former:
+        with suppress(ClusterFailed):  # The return of each guest reports that.
+            guests = await context.services.admin.guests(context.password, avoid="")
+    warnings = [
+        f"{guest.label} stays on {guest.node}, because HA or you have placed it there. To have it on {name}, "
+        "migrate it in Proxmox VE."
+        for guest in guests
+        if guest.vmid in former and guest.node.lower() != name
+    ]
+    for warning in warnings:
+        await context.report(Event.GUEST_STAYS, warning, Level.WARNING)
+    return warnings
+
+
 async def _return(context: Context) -> str:
     """Carry out the return orders guest by guest, and return the warnings as one text.
 
@@ -153,7 +188,7 @@ async def _return(context: Context) -> str:
         for kind in (CLIENT, SERVICE):
             await kind.take(context, {}, step_of(vmid))
     problems = []
-    warnings = []
+    warnings = await _report_other_guests(context) if orders.guests else []
     for vmid in sorted(vmids, key=return_order):
         label = labels.get(vmid, f"Guest {vmid}")
         await show(vmid, GuestStage.MOVING)
@@ -167,11 +202,12 @@ async def _return(context: Context) -> str:
             await context.report(Event.GUEST_STAYS, problems[-1], Level.WARNING)
             await show(vmid, GuestStage.FAILED, str(exc))
     if read(lambda db: failback.unused_volumes(db, context.host_id)):
-        warnings.append(f"provd keeps old volumes until you choose: see `provd host volumes {name}`.")
+        warnings.append(f"provd keeps old volumes until you choose: {see_old_volumes(name)}.")
     if problems:
         again = "Correct that, and try again."
         if orders.guests:
-            again += f" To let a guest stay: `provd host return {name} --stay ID`."
+            stay = use_button("Rescued guests", name, f"`provd host return {name} --stay ID`")
+            again += f" To let a guest stay, {stay}."
         raise ClusterFailed(" ".join(problems), advice=[*warnings, again])
     return " ".join(warnings)
 
@@ -192,7 +228,8 @@ def _explain(context: Context, reason: Reason) -> Reason:
     """Add to a failure's reason what is still suspended, and the command that resumes it."""
     if not (left := context.store.read(lambda db: pending(db, context.host_id))):
         return reason
-    advice = f"To put that right: `provd host return {context.host.hostname}`."
+    name = context.host.hostname
+    advice = f"To put that right, {use_button('Rescued guests', name, f'`provd host return {name}`')}."
     return evolve(reason, evidence=[*reason.evidence, *left.values()], advice=[*reason.advice, advice])
 
 

@@ -18,6 +18,7 @@ from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.guests.migration import Migrations
 from provd.domain.recovery.failback import RescuedGuest
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.text.channels import see_old_volumes
 from provd.domain.text.wording import listed
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guest_config import GuestConfig, is_true
@@ -219,7 +220,7 @@ class Planner:
                 name = observation.home.node.lower()
                 obstacle += (
                     ". A thin disk counts with its full size, because a migration can fill it. Enlarge that "
-                    f"storage, or free space on it: `provd host volumes {name}` lists old volumes"
+                    f"storage, or free space on it. For its old volumes, {see_old_volumes(name)}"
                 )
             kept = self.kept - plans[vmid].guest.taken_along
             renamed, why = storage_route.conflicting_volumes(

@@ -7,7 +7,7 @@ from provd.domain.checks import Check, warning
 from provd.domain.guests.data_sources import Source
 from provd.domain.recovery.paused_replication import RESERVE_PERCENT
 from provd.domain.recovery.rescue import OldData, PlannedGuest, RescueRequest, Verdict
-from provd.domain.text.channels import use_option
+from provd.domain.text.channels import see_old_volumes, use_option
 from provd.domain.text.wording import listed, size
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 
@@ -102,7 +102,7 @@ def _other_choice(node: str, kept: Sequence[OldData]) -> str:
     if fixed := [guest for guest in kept if not guest.can_discard]:
         sentences.append(
             f"No job can replace the old volumes of {_names(fixed)}. You can delete them when {node} is "
-            f"back: see `provd host volumes {node.lower()}`."
+            f"back: {see_old_volumes(node)}."
         )
     return " ".join(sentences)
 

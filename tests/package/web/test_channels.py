@@ -11,6 +11,7 @@ from package.cli.advice import ROOT
 from provd.cli.output import wrapped_text
 from provd.cluster.ok_to_stop.guests import MOVE_FIRST
 from provd.domain.checks import blocked
+from provd.domain.text.channels import end_maintenance, see_old_volumes
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.web.http.errors import request_channel
 from provd.web.words import prose
@@ -38,6 +39,22 @@ async def test_a_refusal_has_the_words_of_its_sender(headers: dict[str, str], de
 def test_pages_and_commands_show_only_their_own_words() -> None:
     assert prose(MOVE_FIRST) == ON_A_PAGE
     assert wrapped_text(MOVE_FIRST, 100, "") == "To keep the guests, add `--migrate-guests`."
+
+
+@pytest.mark.parametrize(
+    ("advice", "label", "command"),
+    [
+        (end_maintenance("PVE2"), "End maintenance", "provd host maintenance pve2 off"),
+        (see_old_volumes("PVE2"), "Rescued guests", "provd host volumes pve2"),
+    ],
+    ids=["maintenance", "old volumes"],
+)
+def test_a_page_names_its_button_instead_of_the_command(advice: str, label: str, command: str) -> None:
+    assert prose(advice).startswith(f"use “{label}” on the page of pve2")
+    assert command not in prose(advice)
+    assert wrapped_text(advice, 200, "").startswith(f"run `{command}`")
+    banners = ROOT.glob("provd/web/templates/hosts/host/banners/*.html")
+    assert any(f">{label}<" in banner.read_text() for banner in banners)
 
 
 def fixed_parts(argument: ast.expr) -> list[str]:

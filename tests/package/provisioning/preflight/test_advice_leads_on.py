@@ -135,7 +135,7 @@ STEPS = {
     ),
     r"`pvecm expected 1` on": lower_votes,
     r"`provd cluster connect`": connect,
-    r"`provd host maintenance pve2 off`|end its HA maintenance": lambda lab, _: (
+    r"`provd host maintenance pve2 off`|`ha-manager .* disable pve2`|end its HA maintenance": lambda lab, _: (
         lab.maintenance and written(lab, PVE2, maintenance=False)
     ),
     r"[Mm]igrate them|`ha-manager crm-command node-maintenance enable pve3`": migrate,
