@@ -52,18 +52,19 @@ function say(id, result, sentence) {
 // What blocks the rebuild and how to fix it, or else the warnings.
 function why(checks) {
   const blocking = checks.filter(({ result }) => result === "blocked" || result === "unknown");
-  if (blocking.some(({ name, result }) => name === "guests" && result === "blocked")) return "It has guests. Rebuild it on its own page, or rebuild the cluster: both migrate them first.";
   const warnings = checks.filter(({ result, note }) => result === "warning" && !note);
-  return (blocking.length ? blocking.flatMap(({ message, advice }) => [message, advice]) : warnings.map(({ message }) => message))
+  // The advice about guests names choices that only the host's own dialog has.
+  const explained = ({ name, message, advice }) => [message, name === "guests" ? "For its guests, use Rebuild on its own page." : advice];
+  return (blocking.length ? blocking.flatMap(explained) : warnings.map(({ message }) => message))
     .filter(Boolean).join(" ");
 }
 
 // Blocked hosts are left out. To force one, use its own page.
-function judge(id, { verdict, erases, checks }) {
+function judge(id, { verdict, disks, checks }) {
   const notes = checks.filter(({ note }) => note).map(({ message }) => message);
   const words = { ok: "OK", warning: [why(checks) && `Warning: ${why(checks)}`, ...notes].join(" ").trim() };
   const goes = verdict in words;
-  setText(part(rowOf(id), "bulk-disks"), goes ? `erases ${erases.join(", ")}` : "");
+  setText(part(rowOf(id), "bulk-disks"), goes ? `erases ${disks.join("; ")}` : "");
   say(id, verdict === "warning" && !why(checks) ? "note" : verdict, words[verdict] ?? `Left out: ${why(checks)}`);
   return goes;
 }

@@ -81,8 +81,9 @@ def disconnect(client: Client, force: bool, yes: bool) -> None:
     That removes its API token and SSH key. The nodes keep running.
     """
     click.echo(
-        "That ends a rollout, the update schedule and the saving of settings. Accounts lose their roles, "
-        "unless provisioning.yaml names the cluster.",
+        "That ends a rollout, the update schedule and the saving of settings. It also signs out root@pam "
+        "and all other Proxmox VE accounts for good, unless provisioning.yaml names the cluster. They lose "
+        "their roles. To sign in afterwards, run `provd sign-in` on provd's machine.",
         err=True,
     )
     shown = client.get(f"{PATH}/unfinished", returns=views.UnfinishedChangesView)["changes"]

@@ -64,6 +64,7 @@ def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, scr
         expect(page.locator("#first-steps")).to_be_hidden()
         open_page(page, "/cluster")
         page.get_by_role("button", name="Disconnect…").click()
+        expect(page.get_by_role("dialog")).to_contain_text("signs out root@pam")
         page.get_by_role("dialog").get_by_role("button", name="Disconnect").click()
         expect(page.get_by_label("Address of any node")).to_be_visible()
         assert not world.cluster.read().tokens

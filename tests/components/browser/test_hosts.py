@@ -4,9 +4,10 @@ import re
 
 from playwright.sync_api import Locator, Page, expect
 
+from deploy.lab.cluster.state import Guest
 from provd.domain.lifecycle import State
 from support.browser.contexts import Visit
-from support.browser.homelab import Homelab
+from support.browser.homelab import Homelab, open_homelab
 from support.browser.pages import never_loaded_again, open_page, tile, word
 
 UNKNOWN_MACHINE = "02:00:00:00:01:77"
@@ -118,6 +119,28 @@ def test_rebuilds_several_hosts(lab: Homelab, page: Page) -> None:
         for host in ({"id": 1}, {"id": 2}):
             expect(word(tile(page, host), "pxe_ready")).to_be_visible()
         expect(page.get_by_role("region", name="Selection")).to_be_visible()  # the one that was left out
+
+
+def test_several_nodes_show_their_disks_and_the_real_obstacle(tmp_path, visit, screenshots) -> None:
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
+        lab.start()
+        for number, kind in ((3, "qemu"), (4, "lxc")):
+            lab.do(lab.world.register_node, machine := lab.world.node_machine(number))
+            lab.do(lab.world.power_on_node, machine)
+            with lab.world.cluster.edit() as state:
+                state.guests.append(Guest(vmid=100 + number, node=f"pve{number}", type=kind))
+        page = visit(lab, motion="reduce")
+        open_page(page, "/")
+        page.get_by_text("Filter and select").click()
+        page.get_by_role("checkbox", name="Select all shown").check()
+        page.get_by_role("region", name="Selection").get_by_role("button", name="Rebuild…").click()
+        expect(page.locator("#bulk-verdict")).to_have_text("1 host will be rebuilt, 1 left out.")
+        [disk] = lab.call("POST", "/api/hosts/1/rebuild?dry_run=true")["disks"]
+        assert re.search(r"\d [GT]i?B", disk)
+        expect(page.locator("#bulk-hosts [data-host='1']")).to_contain_text(disk)
+        left_out = page.locator("#bulk-hosts [data-host='2']")
+        expect(left_out).to_contain_text(re.compile("must restart to migrate.*104.*on its own page"))
+        screenshots.observe(page, "rebuild of several nodes")
 
 
 def test_a_discovered_machine_is_ignored_or_registered(lab: Homelab, page: Page) -> None:
