@@ -4,8 +4,8 @@ from collections.abc import Iterable
 
 from provd.domain.activity import Event, NewActivity
 from provd.domain.cluster.old_system import OldSystem
-from provd.domain.errors import Conflict, NotFound
-from provd.domain.hosts import HostId, OperationId
+from provd.domain.errors import Conflict, NotFound, Reason
+from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.lifecycle import State
 from provd.domain.operations import UnfinishedStep
 from provd.domain.steps import StepRow
@@ -69,6 +69,28 @@ def record_result(db: Db, operation_id: OperationId, host_id: HostId) -> None:
     operations.set_unfinished_steps(db, operation_id, left)
 
 
+def why_no_dismissal(db: Db, host: Host, unfinished: UnfinishedStep) -> Reason | None:
+    """Return why the owner may not dismiss this unfinished step, or None if they may."""
+    name = host.hostname
+    for held in holds.of_host(db, host.id):
+        if held.step == unfinished.step and (advice := held.kind.instead_of_dismissal):
+            return Reason(
+                f"provd has not seen that its change on {name} is undone.",
+                advice=[unfinished.message, advice.format(host=name)],
+            )
+    record = way_back.of(db, host.id)
+    is_disabled = record is not None and (record.state is OldSystem.DISABLED or record.state.is_halfway)
+    if unfinished.step == unfinished_steps.RETURN_OLD_SYSTEM and is_disabled:
+        return Reason(
+            f"provd has not finished enabling the old system of {name}.",
+            advice=[
+                f"When it runs, run `provd host repair {name}`. Or replace or remove the host.",
+                "If provd cannot log in to it, run `provd cluster check`.",
+            ],
+        )
+    return None
+
+
 def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: str) -> None:
     """Remove an unfinished step that an operator has resolved or accepts, and log that.
 
@@ -79,31 +101,17 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
     # An operation can wait for the owner to discard a protected volume.
     if busy is not None and not unfinished_steps.is_paused_replication(step):
         raise Conflict(busy)
-    messages = {unfinished.step: unfinished.message for unfinished in unfinished_steps.of(change.db, host_id)}
-    if step not in messages:
+    listed = {unfinished.step: unfinished for unfinished in unfinished_steps.of(change.db, host_id)}
+    if step not in listed:
         raise NotFound(
-            f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(messages) or 'none'}"
+            f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(listed) or 'none'}"
         )
-    record = way_back.of(change.db, host_id)
-    for held in holds.of_host(change.db, host_id):
-        if held.step == step and (advice := held.kind.instead_of_dismissal):
-            raise Conflict(
-                f"provd has not seen that its change on {host.hostname} is undone.",
-                advice=[messages[step], advice.format(host=host.hostname)],
-            )
-    is_disabled = record is not None and (record.state is OldSystem.DISABLED or record.state.is_halfway)
-    if step == unfinished_steps.RETURN_OLD_SYSTEM and is_disabled:
-        raise Conflict(
-            f"provd has not finished enabling the old system of {host.hostname}.",
-            advice=[
-                f"When it runs, run `provd host repair {host.hostname}`. Or replace or remove the host.",
-                "If provd cannot log in to it, run `provd cluster check`.",
-            ],
-        )
+    if (objection := why_no_dismissal(change.db, host, listed[step])) is not None:
+        raise Conflict(objection.cause, advice=objection.advice)
     unfinished_steps.dismiss(change.db, host_id, step)
     if step == unfinished_steps.RETURN_OLD_SYSTEM:
         way_back.forget(change.db, host_id)
     if busy is None:  # A running operation still needs the configuration backup that it has pinned.
         unpin_if_restored(registry, change.db, host_id)
-    message = f"{by} dismissed an unfinished step: {messages[step]}"
+    message = f"{by} dismissed an unfinished step: {listed[step].message}"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))

@@ -12,7 +12,7 @@ from provd.parts import Parts
 from provd.status.waits import WaitAttention, wait_of
 from provd.store import activity, operations, unfinished_steps
 from provd.store.cluster import maintenance
-from provd.store.database import Db
+from provd.store.database import Db, now
 
 Attention = Literal["failed", WaitAttention, "leftovers", "maintenance"]
 """The reasons why a host can need the operator's attention."""
@@ -21,8 +21,11 @@ Attention = Literal["failed", WaitAttention, "leftovers", "maintenance"]
 def displayed_host(parts: Parts, host: Host) -> Host:
     """Return the host as pages show it: registered instead of failed, if it is new and was only cancelled.
 
-    A cancellation that has changed nothing on a new machine needs no attention.
+    A cancellation that has changed nothing on a new machine needs no attention. An expired retry of the join
+    is left out.
     """
+    if host.retry_until is not None and host.retry_until <= now():
+        host = evolve(host, retry_until=None)
     if host.state is State.FAILED and is_new_machine(parts, host):
         last = parts.store.read_cached(_last_outcome, host.id)
         return evolve(host, state=State.REGISTERED) if last is Outcome.CANCELLED else host

@@ -19,6 +19,7 @@ from provd.store.updates import results
 from provd.web.hosts.host import note_of
 from provd.web.hosts.host_views import single_host_view
 from provd.web.hosts.machine_questions import undecided_machines
+from provd.web.hosts.refusals import refused_actions
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import activity_view, operation_view
 from provd.web.operations.operation_status import progress
@@ -76,6 +77,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             rehearsal=rehearsal_view(parts, operation.id) if operation.kind is Kind.REHEARSAL else None,
             machines=undecided_machines(parts, host.id) if host is not None and operation.active else (),
             can_cancel=operation.active and (bool(operation.paused) or not operation.cleaning_up),
+            refused=refused_actions(parts, host) if host is not None and not operation.active else {},
             can_resume=operation.can_resume,
             erases=operation.active and parts.sequencer.will_erase(operation),
             host=single_host_view(parts, host) if host is not None else None,

@@ -214,7 +214,8 @@ def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]
     effects = parts.sequencer.cancel_effects(operation)
     if not fails_at_stop(host):
         return [*effects, *how_left(operation, None)]
-    result = "stays without an installation" if is_new_machine(parts, host) else "is marked as failed"
+    is_new = operation.is_first_installation and is_new_machine(parts, host)
+    result = "stays without an installation" if is_new else "is marked as failed"
     return [
         f"{name} {result}, and boots from its local disk.",
         *with_erased(how_left(operation, host.state), _erased(parts, operation)),
