@@ -12,6 +12,7 @@ from provd.store import unfinished_steps
 from provd.store.recovery import move
 
 _ON_RUNNING_NODE = ("update", "restart", "maintenance", "move")
+_FOR_NODES = (*_ON_RUNNING_NODE, "ready")
 _ERASING = ("rebuild", "replace", "move")
 _BOOTING = ("rehearse", "inspect", "wipe")
 
@@ -19,7 +20,7 @@ _BOOTING = ("rehearse", "inspect", "wipe")
 def refused_actions(parts: Parts, host: Host) -> dict[str, str]:
     """Return the reason for each action that a page must not offer now, as a sentence.
 
-    The keys are those of `Traits.again`, `ready`, and `dismiss STEP`. A running operation blocks all.
+    The keys are those of `Traits.again`, `ready`, `snapshot` and `dismiss STEP`. It ignores a running operation.
     """
     name = host.hostname
     read = parts.store.read
@@ -32,6 +33,7 @@ def refused_actions(parts: Parts, host: Host) -> dict[str, str]:
         contact is None and cluster is not None and cluster.node(name) is None
     )
     lacks_quorum = report is not None and not report.reading.quorate
+    is_offline = contact is Contact.OFFLINE or (contact is Contact.CUT_OFF and not lacks_quorum)
     is_moved = read(lambda db: move.of(db, host.id)) is not None
     rules = (
         (parts.app_state.authority.refusal, (*_ON_RUNNING_NODE, *_ERASING, *_BOOTING, "profile")),
@@ -39,14 +41,9 @@ def refused_actions(parts: Parts, host: Host) -> dict[str, str]:
         (protection.reason(host), _BOOTING),
         (is_moved and f"{name} is being moved, and keeps its old disk", ("rebuild", "move")),
         (isinstance(plan, NoPlan) and f"{name} cannot be installed: {plan.reason}", ("rebuild", "rehearse")),
-        (
-            contact is Contact.OFFLINE and f"{name} is offline",
-            (*_ON_RUNNING_NODE, "rehearse", "profile", "ready"),
-        ),
-        (
-            is_unlisted and parts.proxmox.access.joins(host) and f"{name} is not in the cluster",
-            (*_ON_RUNNING_NODE, "ready"),
-        ),
+        (is_offline and f"{name} is not online in the cluster", (*_FOR_NODES, "rehearse", "profile")),
+        (is_unlisted and parts.proxmox.access.joins(host) and f"{name} is not in the cluster", _FOR_NODES),
+        (contact is Contact.OFFLINE and f"{name} is offline", ("snapshot",)),
         (lacks_quorum and "The cluster has no quorum", (*_ON_RUNNING_NODE, "rehearse")),
     )
     refused = {action: reason for reason, actions in reversed(rules) if reason for action in actions}
