@@ -20,7 +20,8 @@ _BOOTING = ("rehearse", "inspect", "wipe")
 def refused_actions(parts: Parts, host: Host) -> dict[str, str]:
     """Return the reason for each action that a page must not offer now, as a sentence.
 
-    The keys are those of `Traits.again`, `ready`, `snapshot` and `dismiss STEP`. It ignores a running operation.
+    The keys are those of `Traits.again`, `ready`, `snapshot` and `dismiss STEP`. A running operation is
+    not among the reasons.
     """
     name = host.hostname
     read = parts.store.read

@@ -123,19 +123,22 @@ def test_rebuilds_several_hosts(lab: Homelab, page: Page) -> None:
 
 def test_several_nodes_show_their_disks_and_the_real_obstacle(tmp_path, visit, screenshots) -> None:
     with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
+        lab.world.configure(lambda document: document["proxmox"].update(drain=True))
         lab.start()
         for number, kind in ((3, "qemu"), (4, "lxc")):
             lab.do(lab.world.register_node, machine := lab.world.node_machine(number))
             lab.do(lab.world.power_on_node, machine)
             with lab.world.cluster.edit() as state:
                 state.guests.append(Guest(vmid=100 + number, node=f"pve{number}", type=kind))
+        plan = lab.call("POST", "/api/hosts/1/rebuild?dry_run=true")
+        assert plan["verdict"] != "blocked"
+        [disk] = plan["disks"]
         page = visit(lab, motion="reduce")
         open_page(page, "/")
         page.get_by_text("Filter and select").click()
         page.get_by_role("checkbox", name="Select all shown").check()
         page.get_by_role("region", name="Selection").get_by_role("button", name="Rebuild…").click()
         expect(page.locator("#bulk-verdict")).to_have_text("1 host will be rebuilt, 1 left out.")
-        [disk] = lab.call("POST", "/api/hosts/1/rebuild?dry_run=true")["disks"]
         assert re.search(r"\d [GT]i?B", disk)
         expect(page.locator("#bulk-hosts [data-host='1']")).to_contain_text(disk)
         left_out = page.locator("#bulk-hosts [data-host='2']")
