@@ -15,10 +15,10 @@ from provd.provisioning.wipe.disks import check_idle_and_unprotected
 from provd.rehearsal import steps
 from provd.rehearsal.early_boot import despite_early_boot
 from provd.rehearsal.options import RehearsalOptions
-from provd.rehearsal.way_back import finished_after_reboot
 from provd.store import hosts
 from provd.store.baremetal import rehearsals
 from provd.store.host_changes import Change
+from provd.updates.after_rehearsal import finished_after_reboot
 from provd.updates.operation import DRAINING, PREPARE_REBOOT, RETURN_TO_SERVICE, if_restarted, record_node
 from provd.updates.steps import prepare, reboot, restart
 

@@ -31,12 +31,12 @@ from provd.operations.runner import Operations
 from provd.operations.unfinished import unpin_if_restored
 from provd.recovery.repair.options import RepairOptions
 from provd.recovery.repair.way_back import RETURN_OLD_SYSTEM
-from provd.rehearsal.way_back import AFTER_DRAIN, finished_after_reboot
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.cluster import way_back
 from provd.store.database import Db
 from provd.store.host_changes import Change
+from provd.updates.after_rehearsal import AFTER_DRAIN, finished_after_reboot
 
 OLD_SYSTEMS = BackgroundJob(
     name="old_systems",
