@@ -8,6 +8,7 @@ from provd.domain.health import Contact
 from provd.domain.hosts import Host
 from provd.operations.unfinished import why_no_dismissal
 from provd.parts import Parts
+from provd.provisioning.rebuild.steps.join import has_joined
 from provd.store import unfinished_steps
 from provd.store.recovery import move
 
@@ -30,9 +31,9 @@ def refused_actions(parts: Parts, host: Host) -> dict[str, str]:
     report = parts.monitoring.node_watch.reports().get(name)
     contact = report.reading.contact if report is not None else None
     cluster = parts.monitoring.cluster_monitor.cluster
-    is_unlisted = contact is Contact.UNLISTED or (
-        contact is None and cluster is not None and cluster.node(name) is None
-    )
+    is_unlisted = contact is Contact.UNLISTED
+    if contact is None and cluster is not None and cluster.node(name) is None:
+        is_unlisted = not read(lambda db: has_joined(db, host.id))  # The last check can precede its join.
     lacks_quorum = report is not None and not report.reading.quorate
     is_offline = contact is Contact.OFFLINE or (contact is Contact.CUT_OFF and not lacks_quorum)
     is_moved = read(lambda db: move.of(db, host.id)) is not None
