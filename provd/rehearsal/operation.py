@@ -18,6 +18,7 @@ from provd.rehearsal.options import RehearsalOptions
 from provd.store import hosts
 from provd.store.baremetal import rehearsals
 from provd.store.host_changes import Change
+from provd.updates.after_rehearsal import finished_after_reboot
 from provd.updates.operation import DRAINING, PREPARE_REBOOT, RETURN_TO_SERVICE, if_restarted, record_node
 from provd.updates.steps import prepare, reboot, restart
 
@@ -72,5 +73,6 @@ REHEARSAL = Definition(
     options=RehearsalOptions,
     on_start=_start,
     on_failure=_end_offer,
+    finished_later=finished_after_reboot,
     strict=True,
 )
