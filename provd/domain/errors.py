@@ -94,6 +94,18 @@ class Superseded(Conflict):
     """Another provd has taken over, or a newer state exists. This one must change no machine."""
 
 
+class Changed(Conflict):
+    """What the request would overwrite has changed since its sender read it."""
+
+
+class Duplicate(Conflict):
+    """It already exists, with the same value in `field`."""
+
+    def __init__(self, cause: str, field: str | None) -> None:
+        super().__init__(cause)
+        self.field = field
+
+
 class NeedsAnswer(Conflict):
     """The same request can succeed with `field`, for which a dialog or command asks.
 

@@ -128,6 +128,11 @@ def hostnames(db: Db) -> set[str]:
     return {row["hostname"].lower() for row in rows}
 
 
+def is_name_taken(db: Db, hostname: str, own: HostId) -> bool:
+    """Whether another host than `own` has this name. Test machines count too."""
+    return bool(db.execute("SELECT 1 FROM hosts WHERE hostname = ? AND id != ?", (hostname, own)).fetchone())
+
+
 def set_state(db: Db, host_id: HostId, state: State, at: datetime) -> None:
     """Set the host's state, and disarm it unless that state boots the installer."""
     db.execute("UPDATE hosts SET state = ?, state_since = ? WHERE id = ?", (state, timestamp(at), host_id))

@@ -132,6 +132,7 @@ def create_app(parts: Parts) -> QuartTrio:
         lambda known: navigation.counts(parts, known),
         parts.app_state.page_signal,
     )
+    app.extensions[errors.ERROR_PAGE] = pages.error
     app.register_blueprint(images.blueprint(parts.baremetal.image_jobs, pages))
     app.register_blueprint(
         image_downloads.blueprint(parts.config, parts.baremetal.image_jobs, parts.proxmox.connection.survey)

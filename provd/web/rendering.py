@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from datetime import datetime
 from functools import cache
 from hashlib import blake2b
+from http import HTTPStatus
 from typing import cast
 from urllib.parse import urlsplit
 
@@ -24,6 +25,7 @@ from provd.domain.operations import kind_words
 from provd.domain.roles import Role
 from provd.domain.text.labels import check_words, state_words
 from provd.domain.text.wording import capitalized, counted, size
+from provd.domain.versions import version_of
 from provd.recovery.repair.label import repair_label
 from provd.store import activity
 from provd.store.change_signal import ChangeSignal
@@ -94,10 +96,12 @@ class Pages:
 
     async def missing(self, error: NotFound) -> Response:
         """Return a 404 page that shows the error's message. This is the error handler for pages."""
-        reason = str(error)
-        response = self.open("missing.html").draw(reason=capitalized(reason))
-        response.status_code = 404
-        return response
+        return self.error(HTTPStatus.NOT_FOUND, f"{capitalized(str(error))}. It may have been removed")
+
+    def error(self, status: int, detail: str) -> Response:
+        """Return a page with the navigation that says why a request has failed."""
+        html = self.open("error.html").render(status=HTTPStatus(status), detail=detail.removesuffix("."))
+        return Response(html, status=status, content_type="text/html; charset=utf-8")
 
 
 @frozen
@@ -233,6 +237,7 @@ def environment() -> Environment:
         "source": source_words,
         "prose": prose,
         "repair_label": repair_label,
+        "version": version_of,
         "group": group,
         "place": place,
         "step": lambda state: f"step {REBUILD_STATES.index(state) + 1} of {len(REBUILD_STATES)}",

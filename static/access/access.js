@@ -1,12 +1,14 @@
 // The page of accounts, sessions and tokens.
 
-import { call } from "../common/api.js";
+import { call, ifMatch } from "../common/api.js";
 import { attempt } from "../common/attempt.js";
 import { openDialog, wireForm } from "../common/forms.js";
 import { byId, part, setText } from "../common/view.js";
 import { refresh } from "../events/refresh.js";
 
 let chosen = "";
+// The account whose role the open dialog has shown.
+let shown = {};
 
 byId("main").addEventListener("click", ({ target }) => {
   const button = target.closest("[data-ends]");
@@ -26,14 +28,16 @@ byId("main").addEventListener("click", async ({ target }) => {
 });
 
 byId("main").addEventListener("click", ({ target }) => {
-  const button = target.closest("[data-account]");
+  const button = target.closest("[data-opens=account-dialog]");
   if (!button) return;
-  byId("account-name").value = button.dataset.account;
-  byId("account-role").value = button.dataset.role;
+  shown = { ...button.dataset };
+  if (!shown.account) return;
+  byId("account-name").value = shown.account;
+  byId("account-role").value = shown.role;
 });
 
 wireForm("account-form", async ({ name, role }) => {
-  await call("PUT", `/api/accounts/${encodeURIComponent(name)}`, { role });
+  await call("PUT", `/api/accounts/${encodeURIComponent(name)}`, { role }, ifMatch(name === shown.account && shown.version));
   byId("account-dialog").close();
   refresh();
 });

@@ -4,7 +4,7 @@ import { Problem, call, post } from "../common/api.js";
 import { attempt, say } from "../common/attempt.js";
 import "../common/check.js";
 import { now } from "../common/clock.js";
-import { openDialog, wireForm } from "../common/forms.js";
+import { addressOf, openDialog, wireForm } from "../common/forms.js";
 import "../common/reveal.js";
 import { byId } from "../common/view.js";
 import { refresh } from "../events/refresh.js";
@@ -25,7 +25,7 @@ function step(id, request) {
 step("first-network-form", () => post("/api/settings/network", {}));
 step("first-image-form", () => post("/api/images/downloads", {}));
 step("first-password-form", ({ password, again }) => {
-  if (password !== again) throw new Problem(0, "The two passwords differ.", "password");
+  if (password !== again) throw new Problem(0, "The two passwords differ.", "again");
   return call("PUT", "/api/settings/root-password", { password });
 });
 
@@ -74,14 +74,9 @@ main.addEventListener("click", ({ target }) => {
 });
 
 wireForm("register-form", async (fields) => {
-  const fixed = {};
-  for (const name of ["cidr", "gateway", "dns"]) {
-    const value = fields[`options.address.${name}`];
-    if (value) fixed[name] = value;
-  }
+  const address = addressOf(byId("register-form"), "options.address.");
   const { mac, server_type: type, hostname, serial, "options.product": product, "options.cluster": cluster } = fields;
-  const wanted = { mac, server_type: type, hostname, serial, options: { product: product || null, cluster } };
-  if (Object.keys(fixed).length) wanted.options.address = fixed;
+  const wanted = { mac, server_type: type, hostname, serial, options: { product: product || null, cluster, address } };
   const host = await post("/api/hosts", wanted);
   byId("register-dialog").close();
   await refresh();

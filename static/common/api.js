@@ -18,7 +18,10 @@ function parseJson(text) {
   }
 }
 
-export async function call(method, path, body, headers = {}) {
+// The header that makes a request fail if what it changes is no longer of this version.
+export const ifMatch = (version) => (version ? { "If-Match": `"${version}"` } : {});
+
+export async function call(method, path, body, headers = {}, onEtag = null) {
   const request = { method, headers: { Accept: "application/json", ...headers }, cache: "no-store" };
   if (body !== undefined) {
     request.headers["Content-Type"] = "application/json";
@@ -34,9 +37,11 @@ export async function call(method, path, body, headers = {}) {
   if (response.ok && headers["X-Fragment"]) return text;
   const answer = parseJson(text);
   if (response.status === 401) throw new Problem(401, "You are signed out. Reload this page to sign in.");
+  if (response.status === 412) throw new Problem(412, "Nothing was saved, because this was changed elsewhere in the meantime. Reload the page, and enter your change again.");
   if (!response.ok) {
     throw new Problem(response.status, answer?.detail || answer?.title || `provd answered ${response.status}.`, answer?.field, answer?.errors, answer?.cause);
   }
+  onEtag?.(response.headers.get("ETag"));
   return answer;
 }
 

@@ -1,6 +1,6 @@
-// Dialogs and forms: they use the API, and show its errors beside their buttons.
+// Dialogs and forms: they use the API, and show its errors at their fields, or else beside their buttons.
 
-import { Problem } from "./api.js";
+import { Problem, call, ifMatch } from "./api.js";
 import { byId, part, prose } from "./view.js";
 
 // Buttons with data-opens open that dialog, those with data-closes close theirs.
@@ -15,6 +15,11 @@ export function wireDialogs() {
   document.addEventListener("cancel", (event) => {
     if (event.target.querySelector("form[aria-busy=true]")) event.preventDefault();
   }, true);
+  document.addEventListener("close", ({ target }) => target.open || clearPasswords(target), true);
+}
+
+function clearPasswords(within) {
+  for (const secret of within.querySelectorAll("input[type=password]")) secret.value = "";
 }
 
 export function openDialog(dialog) {
@@ -29,6 +34,31 @@ export function openDialog(dialog) {
 export function selected(fields, prefix) {
   return Object.entries(fields).filter(([name]) => name.startsWith(prefix)).map(([, value]) => value);
 }
+
+// Whether the user has put a value of their own into the field.
+export const isEntered = (field) => field.value.trim() !== "" && field.value !== field.defaultValue;
+
+// The static address in the fields whose names start with `prefix`. Undefined if its address is empty, unless a
+// gateway or DNS server was entered: provd then asks for the address.
+export function addressOf(form, prefix = "address.") {
+  const fields = ["cidr", "gateway", "dns"].map((name) => form.elements[prefix + name]);
+  const [cidr, gateway, dns] = fields.map(({ value }) => value.trim());
+  return cidr || fields.some(isEntered) ? { cidr, gateway, dns } : undefined;
+}
+
+// Like `call`, but only if what the form edits is still of the version in its hidden input `data-part="version"`.
+// A refresh keeps that input with the others while their dialog is open.
+export function saveForm(id, method, path, body) {
+  const version = part(byId(id), "version");
+  return call(method, path, body, ifMatch(version.value), (etag) => {
+    if (etag) version.value = etag.split('"')[1];
+  });
+}
+
+// A reason from the API, which follows the name of a key, as a sentence that stands below a field.
+// A name at its start keeps its spelling.
+export const sentence = (reason) => `${/^(is|must|has|needs|takes) /.test(reason) ? "This " : ""}${reason.replace(/\.$/, "")}.`
+  .replace(/^(an?|another|choose|each|no|select|the|there) /, (word) => word[0].toUpperCase() + word.slice(1));
 
 // Browsers would only say that the format is wrong.
 document.addEventListener("input", ({ target }) => {
@@ -54,12 +84,12 @@ document.addEventListener("submit", async (event) => {
   const fields = Object.fromEntries(new FormData(form));
   try {
     await action(fields, event.submitter);
+    clearPasswords(form);
   } catch (problem) {
     if (!(problem instanceof Problem)) console.error(problem);
     refuse(form, problem);
   } finally {
     setBusy(form, false);
-    for (const secret of form.querySelectorAll("input[type=password]")) secret.value = "";
   }
 });
 
@@ -76,26 +106,37 @@ export function showPasswordProblem(form, problem) {
   else if (form.elements.cluster_password?.hasAttribute("aria-invalid")) say(form, "");
 }
 
+// The API and the form may each put more of a path before a name, as in `options.address.cidr`.
+function fieldNamed(form, path) {
+  const fields = [...form.elements].filter(({ name }) => name && path);
+  return fields.find(({ name }) => `.${name}.`.includes(`.${path}.`))
+    ?? fields.find(({ name, dataset }) => path.endsWith(`.${name}`) || path.endsWith(`.${dataset.alias}`));
+}
+
+const canExplain = (field) => field?.matches("input:not([type=checkbox], [type=radio], [type=hidden]), select, textarea");
+
 function refuse(form, problem) {
-  say(form, problem instanceof Problem ? problem.message : "This page has an error. Reload it.");
-  const culprit = [...form.elements].find(
-    ({ name }) => name && problem.field && `.${name}.`.includes(`.${problem.field}.`),
-  );
-  if (!culprit) return;
-  const folded = culprit.closest("details");
-  if (folded) folded.open = true;
-  culprit.setAttribute("aria-invalid", "true");
-  if (culprit.matches("input:not([type=checkbox], [type=radio], [type=hidden]), select, textarea")) explainAt(culprit, part(form, "alert"));
-  culprit.focus();
+  if (!(problem instanceof Problem)) return say(form, "This page has an error. Reload it.");
+  const errors = problem.errors.length ? problem.errors : [{ path: [problem.field], detail: problem.message }];
+  const found = errors.map(({ path, detail }) => ({ field: fieldNamed(form, path.filter((name) => typeof name === "string").join(".")), detail }));
+  say(form, "");
+  // The message of the problem is about its first error.
+  if (!canExplain(found[0].field)) say(form, problem.message);
+  for (const { field, detail } of found.filter(({ field }) => field)) {
+    if (field.hasAttribute("aria-invalid")) continue;
+    field.closest("details")?.setAttribute("open", "");
+    field.setAttribute("aria-invalid", "true");
+    if (canExplain(field)) explainAt(field, sentence(detail));
+  }
+  form.querySelector("[aria-invalid]")?.focus();
 }
 
 // The message stays below the field until the form is sent or opened again.
-function explainAt(field, alert) {
+function explainAt(field, words) {
   const note = document.createElement("p");
   Object.assign(note, { className: "field-problem", id: `${field.id}-problem`, role: "alert" });
   note.dataset.keep = "";
-  note.append(...alert.childNodes);
-  alert.hidden = true;
+  note.append(...prose(words));
   field.after(note);
   field.setAttribute("aria-errormessage", note.id);
 }

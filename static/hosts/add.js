@@ -1,7 +1,7 @@
 // The page Add to cluster: waits for the inspection, then installs what it has shown.
 
 import { Problem, post } from "../common/api.js";
-import { wireForm } from "../common/forms.js";
+import { addressOf, sentence, wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
 import { byId, prose, setText } from "../common/view.js";
 
@@ -18,12 +18,12 @@ const element = (name, properties) => Object.assign(document.createElement(name)
 function request() {
   const form = byId("add-form");
   const value = (name) => form.elements[name]?.value.trim();
-  const [cidr, gateway, dns] = ["cidr", "gateway", "dns"].map((name) => value(`address.${name}`));
+  const address = addressOf(form);
   return {
     inspection: Number(form.querySelector("[data-inspection]").dataset.inspection),
     hostname: value("hostname"),
-    address: cidr ? { cidr, gateway, dns } : undefined,
-    dhcp: !cidr,
+    address,
+    dhcp: !address,
     filesystem: system().filesystem,
     raid: system().raid || undefined,
     disks: disks(":checked").map((disk) => disk.value),
@@ -109,13 +109,19 @@ async function check(wanted) {
   }
 }
 
+// The problem with the label of its field, in place of the name in the API.
+function inWords({ errors: [first], field, message }) {
+  const label = byId("add-form").elements[field]?.labels?.[0];
+  return first && label ? `${label.textContent}: ${sentence(first.detail)}` : message;
+}
+
 async function checkChanges() {
   const wanted = byId("add-form") && request();
   if (!wanted?.hostname || !wanted.disks.length || checked === subject(wanted)) return;
   await check(wanted).catch((problem) => {
     if (!(problem instanceof Problem)) throw problem;
     // Without this, a refused request would look like one without warnings.
-    if (checked === subject(wanted) && byId("add-form")) showWarnings({ checks: [{ message: problem.message, advice: "" }] });
+    if (checked === subject(wanted) && byId("add-form")) showWarnings({ checks: [{ message: inWords(problem), advice: "" }] });
   });
 }
 

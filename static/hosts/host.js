@@ -1,9 +1,9 @@
 // The page of one host.
 
 import { wireHostUpdates } from "../cluster/updates.js";
-import { call, fragment, get, post } from "../common/api.js";
+import { Problem, call, fragment, get, post } from "../common/api.js";
 import { attempt, say } from "../common/attempt.js";
-import { wireForm } from "../common/forms.js";
+import { isEntered, saveForm, wireForm } from "../common/forms.js";
 import "../common/reveal.js";
 import { follow } from "../events/live.js";
 import { wireLeftovers } from "../operations/unfinished-steps.js";
@@ -66,6 +66,9 @@ function item(words) {
 }
 
 wireForm("power-setup-form", async ({ driver, address, username, password }) => {
+  if (!(driver in PLACES) && ["power-address", "power-username", "power-password"].map(byId).some(isEntered)) {
+    throw new Problem(0, "Choose the driver that the address, user name and password are for.", "driver");
+  }
   const { options } = await get(`/api/hosts/${id}`);
   const [first, ...others] = options.power ?? [];
   if (!driver) options.power = null;
@@ -73,7 +76,7 @@ wireForm("power-setup-form", async ({ driver, address, username, password }) => 
     const before = first?.driver === driver ? first : {};
     options.power = [{ ...before, driver, username, password, ...PLACES[driver](address) }, ...others];
   }
-  await call("PATCH", `/api/hosts/${id}`, { options });
+  await saveForm("power-setup-form", "PATCH", `/api/hosts/${id}`, { options });
   byId("power-setup-dialog").close();
   await showPower();
 });
@@ -97,7 +100,7 @@ main.addEventListener("click", async ({ target }) => {
 });
 
 wireForm("protect-form", async ({ reason }) => {
-  await call("PUT", `/api/hosts/${id}/protection`, { reason });
+  await saveForm("protect-form", "PUT", `/api/hosts/${id}/protection`, { reason });
   byId("protect-dialog").close();
   await refresh();
 });
@@ -115,22 +118,23 @@ wireInventory(id);
 wireHostUpdates(id);
 
 // The API replaces all options of a host. Those that a form does not show stay as they are.
-async function saveOptions(fields) {
+async function saveOptions(form, fields) {
   const { options } = await get(`/api/hosts/${id}`);
   for (const [name, value] of Object.entries(fields)) options[name] = value || null;
-  await call("PATCH", `/api/hosts/${id}`, { options });
+  await saveForm(form, "PATCH", `/api/hosts/${id}`, { options });
 }
 
 wireForm("product-form", async (fields) => {
-  await saveOptions(fields);
+  await saveOptions("product-form", fields);
   byId("product-dialog").close();
   await refresh();
   say("Saved. Applies from the next rebuild.");
 });
 
 wireForm("boot-form", async (fields) => {
-  await saveOptions(fields);
+  await saveOptions("boot-form", fields);
   byId("boot-dialog").close();
+  await refresh();
   say("Saved. Applies from the machine's next start.");
 });
 

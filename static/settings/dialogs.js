@@ -6,8 +6,10 @@ import { byId, part, setText } from "../common/view.js";
 import { change, clearErrors, fill, inputsOf, invalid, valueOf, wireSaving } from "./fields.js";
 
 // What the open dialog is about. `name` is empty for a new key, and `number` is that of a power driver.
-let chosen = { name: "", value: {}, number: 0 };
+let chosen = { name: "", value: {}, number: 0, version: "" };
 let removal = {};
+
+const save = (settings) => change(settings, () => chosen.version);
 
 const read = (value, path) => path.split(".").reduce((inner, name) => inner?.[name], value);
 
@@ -89,7 +91,7 @@ byId("main").addEventListener("click", ({ target }) => {
   const row = button.closest("[data-name]");
   const value = JSON.parse(row?.dataset.value ?? "{}");
   const number = Number(button.closest("[data-number]")?.dataset.number ?? value.power?.length ?? 0);
-  chosen = { name: row?.dataset.name ?? "", value, number };
+  chosen = { name: row?.dataset.name ?? "", value, number, version: row?.dataset.version ?? "unset" };
   ACTIONS[button.dataset.does](row);
 });
 
@@ -105,20 +107,20 @@ function refuseTaken(section, path) {
 
 wireSaving("type-form", async (form) => {
   refuseTaken("server-types", ["server_types", typeKey()]);
-  await change({ [`server_types.${typeKey()}`]: merged(chosen.value, form) });
+  await save({ [`server_types.${typeKey()}`]: merged(chosen.value, form) });
 }, () => ["server_types", typeKey()]);
 
 wireSaving("driver-form", async (form) => {
-  await change(withDrivers(Object.assign([...drivers()], { [chosen.number]: merged({}, form) })));
+  await save(withDrivers(Object.assign([...drivers()], { [chosen.number]: merged({}, form) })));
 }, () => ["server_types", chosen.name, "power", chosen.number]);
 
 wireSaving("target-form", async (form) => {
   refuseTaken("notifications", ["notify", targetName()]);
   const events = new FormData(form).getAll("events");
   if (!events.length) throw new Problem(422, "Select at least one event.");
-  await change({ [`notify.${targetName()}`]: { ...write(merged({}, form), ["kind"], null), events } });
+  await save({ [`notify.${targetName()}`]: { ...write(merged({}, form), ["kind"], null), events } });
 }, () => ["notify", targetName()]);
 
 wireSaving("remove-form", async () => {
-  await change(removal);
+  await save(removal);
 });

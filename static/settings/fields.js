@@ -1,7 +1,7 @@
 // Reads and fills the inputs of the page Settings, and shows each error at its input.
 
-import { Problem, call } from "../common/api.js";
-import { wireForm } from "../common/forms.js";
+import { Problem, call, ifMatch } from "../common/api.js";
+import { sentence, wireForm } from "../common/forms.js";
 import { byId, part, setText } from "../common/view.js";
 import { refresh } from "../events/refresh.js";
 
@@ -23,7 +23,8 @@ export function fill(input, value) {
   else input.value = Array.isArray(value) ? value.join(kind === "lines" ? "\n" : " ") : value ?? "";
 }
 
-export const change = (settings) => call("PATCH", "/api/settings", { settings });
+// Saves the settings, unless one of them is no longer of the version that `versionOf` returns for its key.
+export const change = (settings, versionOf) => call("PATCH", "/api/settings", { settings }, ifMatch(Object.keys(settings).sort().map(versionOf).join(".")));
 
 export function clearErrors(form) {
   for (const message of form.querySelectorAll(".wrong")) message.hidden = true;
@@ -42,7 +43,7 @@ function showErrors(form, problem, prefix) {
       continue;
     }
     const message = byId(`${input.id}-error`);
-    setText(message, `${/^(is|must|has|needs) /.test(detail) ? `This ${detail}` : detail[0].toUpperCase() + detail.slice(1)}.`);
+    setText(message, sentence(detail));
     message.hidden = false;
     input.setAttribute("aria-invalid", "true");
     input.closest("details")?.setAttribute("open", "");

@@ -2,7 +2,7 @@
 
 import { call, post, Problem } from "../common/api.js";
 import { say } from "../common/attempt.js";
-import { wireForm } from "../common/forms.js";
+import { saveForm, wireForm } from "../common/forms.js";
 import { takeOver } from "../common/takeover.js";
 import { byId, setText } from "../common/view.js";
 import { refresh } from "../events/refresh.js";
@@ -52,7 +52,7 @@ wireForm("off-form", async () => {
 });
 
 wireForm("directory-form", async ({ directory }) => {
-  await call("PUT", `${PATH}/directory`, { directory });
+  await saveForm("directory-form", "PUT", `${PATH}/directory`, { directory });
   await refresh();
 });
 
@@ -74,8 +74,6 @@ wireForm("restore-form", async ({ recovery_key, file, replace }) => {
     if (problem.field === "replace") {
       byId("restore-consent").hidden = false;
       problem.message = problem.cause;
-      // The key was right, so it need not be typed again after the form has cleared it.
-      setTimeout(() => { byId("restore-key").value = recovery_key; });
     }
     throw problem;
   }

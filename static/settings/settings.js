@@ -6,11 +6,21 @@ import "./dialogs.js";
 import { change, inputsOf, invalid, valueOf, wireSaving } from "./fields.js";
 
 const main = byId("main");
-// Only these are saved, so that a page that was open for long does not undo the changes of others.
-const edited = new Set();
+// The inputs that are saved, by id, each with the version of its setting when its editing began.
+const edited = new Map();
+const versionOf = (input) => edited.get(input.id) ?? input.dataset.version;
+const markEdited = (input) => edited.set(input.id, versionOf(input));
+const settingInputs = () => [...main.querySelectorAll("section [data-version]:is(input, select, textarea)")].filter(({ dataset }) => dataset.version);
+
+// What was entered before this script had loaded.
+for (const input of settingInputs()) {
+  const isSelect = input.matches("select");
+  const first = isSelect ? (input.querySelector("[selected]") ?? input.options[0]).value : input.defaultValue;
+  if (input.dataset.kind === "checkbox" ? input.checked !== input.defaultChecked : input.value !== first) markEdited(input);
+}
 
 main.addEventListener("input", ({ target }) => {
-  edited.add(target.id);
+  markEdited(target);
   const saved = target.form && part(target.form, "saved");
   if (saved) setText(saved, "");
   if (target.id === "pxe-interface") proposeFor(target.value);
@@ -18,10 +28,11 @@ main.addEventListener("input", ({ target }) => {
 
 // Text areas are left alone by a refresh, and other inputs keep what they show.
 main.addEventListener("refreshing", ({ detail: next }) => {
-  for (const input of main.querySelectorAll("section [data-path*='.'], #identity")) {
+  for (const input of settingInputs()) {
     const now = next.querySelector(`#${input.id}`);
     if (!now || edited.has(input.id)) continue;
     input.disabled = now.disabled;
+    input.dataset.version = now.dataset.version;
     if (input.dataset.kind === "checkbox") input.checked = now.checked;
     else input.value = now.dataset.saved;
   }
@@ -32,13 +43,19 @@ function proposeFor(name) {
   if (!own) return;
   byId("pxe-subnet").value = own.subnet;
   if (!byId("server-public_url").disabled) byId("server-public_url").value = own.public_url;
-  edited.add("pxe-subnet").add("server-public_url");
+  for (const id of ["pxe-subnet", "server-public_url"]) markEdited(byId(id));
 }
 
-async function save(inputs) {
-  const { pending, waiting_for: running } = await change(Object.fromEntries(inputs.map((input) => [input.dataset.path, valueOf(input)])));
-  for (const input of inputs) edited.delete(input.id);
-  return inputs.some(({ dataset }) => pending.includes(dataset.path)) ? `Saved. It waits for ${running}.` : "Saved.";
+// `keyOf` returns the setting of an input.
+async function save(inputs, keyOf = ({ dataset }) => dataset.path) {
+  const byKey = new Map(inputs.map((input) => [keyOf(input), input]));
+  const values = Object.fromEntries([...byKey].map(([key, input]) => [key, valueOf(input)]));
+  const { settings, pending, waiting_for: running } = await change(values, (key) => versionOf(byKey.get(key)));
+  for (const { key, version } of settings.filter(({ key }) => byKey.has(key))) {
+    byKey.get(key).dataset.version = version;
+    edited.delete(byKey.get(key).id);
+  }
+  return pending.some((key) => byKey.has(key)) ? `Saved. It waits for ${running}.` : "Saved.";
 }
 
 // The network is confirmed as a whole, with what provd has proposed.
@@ -54,9 +71,9 @@ wireSaving("password-form", async () => {
   return "Saved.";
 });
 
-wireSaving("heartbeat-form", async () => {
-  await change({ "heartbeat.url": byId("heartbeat-url").value.trim() });
-  return "Saved.";
+wireSaving("heartbeat-form", (form) => {
+  byId("heartbeat-url").value = byId("heartbeat-url").value.trim();
+  return save(inputsOf(form), () => "heartbeat.url");
 }, () => ["heartbeat"]);
 
 const bodyOf = (form) => Object.fromEntries(inputsOf(form).map((input) => [input.dataset.path, valueOf(input)]));
@@ -70,12 +87,14 @@ function reveal(id, secret, note) {
 }
 
 wireSaving("link-form", async (form) => {
+  byId("link-result").hidden = true;
   const { url, fingerprint } = await post("/api/sign-in-links", bodyOf(form));
   reveal("link-result", url, fingerprint && `The browser warns about provd's certificate. Compare its SHA-256: ${fingerprint}`);
   return "Created.";
 });
 
 wireSaving("token-form", async (form) => {
+  byId("token-result").hidden = true;
   const body = bodyOf(form);
   const { token } = await post("/api/tokens", { ...body, hours: Number(body.hours) || null });
   reveal("token-result", token, "Copy it now. provd does not show it again.");

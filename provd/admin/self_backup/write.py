@@ -32,6 +32,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import Record
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, StoreError
 from provd.domain.health import Contact
+from provd.domain.versions import check_version, version_of
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.cluster.survey import read_guests
@@ -257,10 +258,10 @@ class BackupWriter:
             work = {node: partial(remove, node) for node in holders}
             return (await nodes.on_named(self.admin.open_node, work, nodes.BRIEF_SECONDS))[1]
 
-    async def set_directory(self, path: str, by: str) -> None:
+    async def set_directory(self, path: str, by: str, if_match: str | None = None) -> None:
         """Set the directory for backups and save one there.
 
-        An empty path means none. Backups in the former directory stay. Raises `Invalid`.
+        An empty path means none. Backups in the former directory stay. Raises `Invalid` and `Changed`.
         """
         if path:
             if not path.startswith("/") or not path.isprintable():
@@ -271,6 +272,7 @@ class BackupWriter:
                 raise Invalid(f"{path}: {exc}", "directory") from exc
 
         def write(change: Change) -> None:
+            check_version(if_match, version_of(self_backup.state(change.db).directory))
             self_backup.update(change.db, directory=path)
             self_backup.forget_places(change.db, DestinationKind.DIRECTORY)
             _note(change, f"{by} set the directory for backups of provd to {path or 'none'}")

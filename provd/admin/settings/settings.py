@@ -27,6 +27,7 @@ from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.products import Product
 from provd.domain.text.input_parser import EMPTY, InputErrors, show_path
 from provd.domain.text.secrets import Secret
+from provd.domain.versions import check_version, version_of
 from provd.monitoring.notifications.notifier import Notifier, read_target
 from provd.store import hosts, operations
 from provd.store.admin import accounts, settings
@@ -103,12 +104,21 @@ class Settings:
         line = self.layers.line_of(key)
         return "" if line is None else f"{self.layers.document.source}:{line}"
 
-    async def change(self, changes: Values, *, by: str) -> None:
+    def version(self, key: str | None = None) -> str:
+        """Return the version of a stored setting, or of all. It does not help to guess a secret in them."""
+        value = self.stored if key is None else self.stored.get(key)
+        return version_of(
+            None if value is None else self._seal.token(f"versions/{version_of(value)}").reveal()
+        )
+
+    async def change(self, changes: Values, *, by: str, if_match: str | None = None) -> None:
         """Validate, save and apply all changes or none.
 
-        The value None removes a key. Raises `Invalid` and `Conflict`.
+        The value None removes a key. `if_match` has the version of all settings, or those of the sorted keys
+        of `changes` with dots between them. Raises `Invalid` and `Conflict`.
         """
         async with self._lock:
+            check_version(if_match, self.version(), ".".join(map(self.version, sorted(changes))))
             try:
                 stored = self._with_changes(changes)
                 changed = [

@@ -58,7 +58,9 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
         _check_membership(plan, host)
         check_plan(plan)
     except Invalid as exc:
-        raise _explained(exc, plan) from exc
+        raise _explained(
+            exc, plan, f"Name other disks with `provd host edit {plan.hostname} --disk`"
+        ) from exc
     return plan
 
 
@@ -185,24 +187,29 @@ def _check_membership(plan: InstallPlan, host: Host) -> None:
         raise Invalid(f"must be none: {plan.product.label} cannot join a cluster", "cluster")
 
 
-def _explained(error: Invalid, plan: InstallPlan) -> Invalid:
+def _explained(error: Invalid, plan: InstallPlan, disk_advice: str) -> Invalid:
     """Return an error about the file system or the disks with the sources of both, and any other as it is."""
     if error.field not in ("filesystem", "raid", "disks"):
         return error
     text = f"{error} (file system: {plan.sources['filesystem']}; disks: {plan.sources['disks']})"
     if error.field == "disks":
-        text += f". Name other disks with `provd host edit {plan.hostname} --disk`"
+        text += f". {disk_advice}"
     return Invalid(text, error.field)
 
 
-def check_options(config: Config, server_type: ServerType, host: Host) -> None:
-    """Raise `Invalid` if the host's options rule an installation out.
+def check_options(config: Config, server_type: ServerType, host: Host, old: Host | None = None) -> None:
+    """Raise `Invalid` if the host's options rule an installation out, unless they did so in `old` too.
 
     The disks for a type's RAID can be selected later, and a mistake of the type only blocks the installation.
     """
-    error = error_before_selection(config, server_type, host)
-    if error is not None and str(error) != str(blank_machine_error(config, server_type)):
-        raise _explained(error, draft_plan(config, server_type, host).plan)
+    if (error := error_before_selection(config, server_type, host)) is None:
+        return
+    known = (
+        blank_machine_error(config, server_type),
+        old and error_before_selection(config, server_type, old),
+    )
+    if str(error) not in map(str, known):
+        raise _explained(error, draft_plan(config, server_type, host).plan, "Name other disks")
 
 
 def blank_machine_error(config: Config, server_type: ServerType) -> Invalid | None:

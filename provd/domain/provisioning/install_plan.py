@@ -206,7 +206,7 @@ def check_plan(plan: InstallPlan) -> None:
     if plan.filesystem == "btrfs" and plan.product is not Product.PVE:
         raise Invalid(f"{plan.product.label} does not support btrfs: use ext4, xfs or zfs", "filesystem")
     if plan.address is not None:
-        _check_address(plan.address, was_node=plan.was_node)
+        check_address(plan.address, was_node=plan.was_node)
     if len(plan.fqdn) > 253:
         raise Invalid(f"{plan.fqdn[:40]}… has {len(plan.fqdn)} characters; at most 253 are allowed", "domain")
 
@@ -241,7 +241,7 @@ def _check_disks(plan: InstallPlan) -> None:
         raise Invalid(f"raid10 needs an even number of disks, not {count}", "disks")
 
 
-def _check_address(address: StaticAddress, *, was_node: bool) -> None:
+def check_address(address: StaticAddress, *, was_node: bool) -> None:
     """Raise `Invalid` unless the address is a host's address with its gateway in the same network.
 
     The installer does not check this, and the host would be unreachable.

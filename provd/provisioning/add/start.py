@@ -20,6 +20,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import SYSTEM_DISK
 from provd.domain.errors import Conflict, Invalid, NotFound, ProvdError
 from provd.domain.failures import NoAnswer
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, OperationId, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
@@ -37,6 +38,7 @@ from provd.provisioning.add.install_choices import (
 )
 from provd.provisioning.add.network_proposal import NetworkProposal, propose_network
 from provd.provisioning.add.new_pools import can_confirm, new_pools, pool_warnings
+from provd.provisioning.hosts.host_check import name_taken
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.needs_live_system import LiveImages, without_inspection
@@ -182,9 +184,9 @@ class MachineAdder:
         _check_disks(inspection, request.disks)
         future = evolve(host, hostname=request.hostname, options=self._options(host, request))
         # The first check avoids contacting a node of that name. The second uses the cluster's newest list.
-        self.app_state.store.read(lambda db: _check_free(db, host, request))
+        self.app_state.store.read(lambda db: self._check_values(db, host, request))
         facts = await self.rebuilds.preflight.collect(host_id, future=future)
-        self.app_state.store.read(lambda db: _check_free(db, host, request))
+        self.app_state.store.read(lambda db: self._check_values(db, host, request))
         network = await self._network_like(facts, request)
         if network is not None:
             future = evolve(future, options=network.given_to(future.options))
@@ -211,6 +213,17 @@ class MachineAdder:
             [*(check for check in checks if check.result is not Result.OK), *pool_warnings(pools)],
             network,
         )
+
+    def _check_values(self, db: Db, host: Host, request: InstallRequest) -> None:
+        """Raise `Invalid` for a wrong name or address. A new node cannot have the name of any node.
+
+        The plan checks the selected disks, and asks the cluster for the addresses of its guests.
+        """
+        if any(node.is_called(request.hostname) for node in node_machines.current(db)):
+            raise name_taken(request.hostname)
+        options = evolve(self._options(host, request), disks=None, filesystem=None, raid=None)
+        rules = evolve(self.registry.check_in(db), guests=InfrastructureGuests())
+        rules.check(evolve(host, hostname=request.hostname, options=options))
 
     async def _network_like(self, facts: RebuildFacts, request: InstallRequest) -> NetworkProposal | None:
         """Return the network that the request asks for. Raises `Invalid` if the host cannot get it."""
@@ -252,7 +265,7 @@ class MachineAdder:
         # A rebuild under the name of a node would remove that node, so the list must be current.
         lookup = await self.rebuilds.preflight.look_up(self.app_state.host(host_id), None)
         if lookup.node(request.hostname) is not None:
-            raise Invalid(f"{request.hostname} is in the cluster: choose another name", "hostname")
+            raise name_taken(request.hostname)
         network = (await self.check(host_id, request)).network if request.network_like else None
         host, identity = await self.app_state.change(
             lambda change: self._prepare(change, host_id, request, network, by)
@@ -292,7 +305,7 @@ class MachineAdder:
         inspection = _current_inspection(db, before, request.inspection)
         assert inspection.machine is not None
         _check_disks(inspection, request.disks)
-        _check_free(db, before, request)
+        self._check_values(db, before, request)
         hosts.rename(db, host_id, request.hostname)
         options = self._options(before, request)
         hosts.set_options(db, host_id, network.given_to(options) if network else options)
@@ -343,25 +356,6 @@ def _check_disks(inspection: Inspection, keys: Sequence[str]) -> None:
         raise Invalid(
             f"the machine has no disk {unknown[0][:80]!r}; it has {', '.join(known) or 'none'}", "disks"
         )
-
-
-def _check_free(db: Db, host: Host, request: InstallRequest) -> None:
-    """Raise `Invalid` if another host or node has the requested name or address."""
-    others = [other for other in hosts.everyone(db) if other.id != host.id]
-    nodes = node_machines.current(db)
-    if request.hostname in {*(other.hostname for other in others), *(node.name.lower() for node in nodes)}:
-        raise Invalid(f"another machine is called {request.hostname}: choose another name", "hostname")
-    if request.address is None:
-        return
-    ip = request.address.cidr.ip
-    owners = [node.name for node in nodes if str(ip) in node.addresses]
-    owners += [
-        other.hostname
-        for other in others
-        if ip == (other.options.address.cidr.ip if other.options.address else other.ip)
-    ]
-    if owners:
-        raise Invalid(f"{ip} is the address of {owners[0]}: choose another one", "address.cidr")
 
 
 def _restore(change: Change, host: Host, identity: HostIdentity) -> None:

@@ -41,8 +41,8 @@ class Allocator:
     def address(self, pool: AddressPool) -> StaticAddress:
         """Reserve and return the next free address of the pool. Raises `Conflict` if all are taken."""
         for ip in self._pools.setdefault(pool, pool.addresses()):
-            if ip not in self._taken_addresses:
-                self._taken_addresses.add(ip)
+            if str(ip) not in self._taken_addresses:
+                self._taken_addresses.add(str(ip))
                 return pool.static(ip)
         raise Conflict(f"all addresses from {pool.first.ip} to {pool.last} are taken")
 
@@ -69,12 +69,13 @@ class Allocator:
         return {*hosts.hostnames(self._db), *self._given_names, *node_names}
 
     @cached_property
-    def _taken_addresses(self) -> set[IPAddress]:
-        """The IP addresses that hosts have now, or will have after their next rebuild."""
+    def _taken_addresses(self) -> set[str]:
+        """The IP addresses that hosts and nodes have now, or will have after their next rebuild."""
         everyone = hosts.everyone(self._db)
         options = (
             *(part for host in everyone for part in (host.options, host.learned)),
             *self._given_options,
         )
         static = (option.address.cidr.ip for option in options if option.address is not None)
-        return {*static, *(host.ip for host in everyone if host.ip is not None)}
+        of_nodes = (address for node in node_machines.current(self._db) for address in node.addresses)
+        return {*map(str, static), *(str(host.ip) for host in everyone), *of_nodes}

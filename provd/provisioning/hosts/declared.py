@@ -18,6 +18,7 @@ from provd.domain.hosts import Host, HostOptions
 from provd.domain.provisioning.declared_options import replaced, split, unheeded
 from provd.domain.text.wording import listed
 from provd.provisioning.hosts.allocator import Allocator
+from provd.provisioning.hosts.host_check import HostCheck
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import type_notes
 from provd.store import hosts
@@ -142,14 +143,18 @@ class DeclaredHosts:
         names = used | {definition.hostname for definition in definitions if definition.hostname}
         given = [part for definition in definitions for part in (definition.options, definition.learned)]
         allocator = Allocator(change.db, names, given)
-        changes = [self._write_one(change, definition, by, allocator) for definition in definitions]
+        planned = {wanted.mac: wanted.options.address for wanted in definitions if wanted.options.address}
+        rules = evolve(self.registry.check_in(change.db), planned=planned)
+        changes = [self._write_one(change, definition, by, allocator, rules) for definition in definitions]
         return HostsPlan(
             changes=[host for host in changes if host.fields or host.problem],
             unlisted=unlisted,
             notes=[note for host in changes for note in host.notes],
         )
 
-    def _write_one(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> HostChange:
+    def _write_one(
+        self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator, rules: HostCheck
+    ) -> HostChange:
         """Register the defined host, or update the one with its MAC address, and return the changed fields.
 
         A refusal is returned as the `problem`, and not raised.
@@ -164,9 +169,9 @@ class DeclaredHosts:
         before = flatten(_described(change.db, host, options=host.options)) if host is not None else {}
         try:
             if host is None:
-                after = self.registry.add(change, wanted, by, allocator)
+                after = self.registry.add(change, wanted, by, allocator, rules)
             else:
-                after = self.registry.update(change, host, wanted, by, allocator)
+                after = self.registry.update(change, host, wanted, by, allocator, rules)
         except Refused as exc:
             name = host.hostname if host is not None else wanted.hostname or str(wanted.mac)
             return HostChange(hostname=name, is_new=host is None, problem=str(exc))

@@ -5,7 +5,6 @@ from typing import Annotated
 
 from attrs import evolve, frozen
 
-from provd.baremetal.installer.plan import check_options
 from provd.baremetal.stuck_live_systems import StuckLiveSystems
 from provd.config.fields import Disk
 from provd.config.provisioning import Config
@@ -19,15 +18,15 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, kind_words
 from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.declared_options import DHCP, declare, without_system
+from provd.domain.versions import check_version
 from provd.provisioning.hosts.allocator import Allocator
+from provd.provisioning.hosts.host_check import HostCheck, host_version
 from provd.provisioning.hosts.server_type import with_type
-from provd.provisioning.preflight import address_conflicts
 from provd.proxmox.access import ClusterAccess
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.baremetal import boot_once, identities
 from provd.store.cluster import node_machines
 from provd.store.database import Db
-from provd.store.guests import infrastructure_guests
 from provd.store.host_changes import AppState, Change
 from provd.store.host_os import config_backup
 from provd.store.updates import rollouts
@@ -59,27 +58,33 @@ class HostEditor:
     app_state: AppState
     stuck_live_systems: StuckLiveSystems
 
-    async def edit(self, host_id: HostId, wanted: HostEdit, by: str) -> Host:
+    async def edit(self, host_id: HostId, wanted: HostEdit, by: str, if_match: str | None = None) -> Host:
         """Validate and save the requested changes to a host, all or none, and return the host.
 
-        Raises `Invalid` with the field, and `Conflict` if the host is busy.
+        Raises `Invalid` with the field, and `Conflict` if the host is busy or not of the version `if_match`.
         """
 
         def write(change: Change) -> Host:
             db = change.db
             old = hosts.get(db, host_id)
+            check_version(if_match, host_version(db, old))
+            rules = HostCheck(db, self.config, self.server_types)
             new = _edited(old, wanted)
             if wanted.server_type and wanted.server_type != old.server_type:
-                new = with_type(db, self.server_types, new, self._known(wanted.server_type), Allocator(db))
+                new = with_type(
+                    db, self.server_types, new, rules.server_type(wanted.server_type).key, Allocator(db)
+                )
             new = self._with_boot_mode(new, wanted.boot_mode)
             identity = identities.get(db, host_id)
             changes = list(_differences(old, new))
-            if wanted.serial is not None and not identity.is_confirmed_as(wanted.serial):
-                changes.append(f"machine {wanted.serial.described}")
-                identities.put(db, host_id, evolve(identity, known=wanted.serial, confirmed=True))
-            if not changes and new.options == old.options:
+            serial = None if wanted.serial and identity.is_confirmed_as(wanted.serial) else wanted.serial
+            if not changes and serial is None and new.options == old.options:
                 return old
-            self._check(db, old, new)
+            self._check_can_change(db, old, new)
+            rules.check(new, old, serial)
+            if serial is not None:
+                changes.append(f"machine {serial.described}")
+                identities.put(db, host_id, evolve(identity, known=serial, confirmed=True))
             hosts.rename(db, host_id, new.hostname)
             hosts.set_mac(db, host_id, new.mac)
             hosts.set_server_type(db, host_id, new.server_type)
@@ -102,32 +107,14 @@ class HostEditor:
             return of_type
         return declare(host, {"boot_mode": choice})
 
-    def _known(self, key: str) -> str:
-        """Return the key of a server type. Raises `Invalid` if there is no such type."""
-        if key not in self.server_types.current:
-            known = ", ".join(sorted(self.server_types.current)) or "none"
-            raise Invalid(f"there is no server type {key!r}. Known: {known}", "server_type")
-        return key
-
-    def _check(self, db: Db, old: Host, new: Host) -> None:
-        """Raise `Invalid` if the edited host would clash with another machine or could not be installed.
-
-        It also refuses to rename a node or to make it standalone. Raises `Conflict` if the host is busy.
-        """
+    def _check_can_change(self, db: Db, old: Host, new: Host) -> None:
+        """Raise `Invalid` for a change that the host's use rules out, and `Conflict` if it is busy."""
         _check_idle(db, old)
-        others = [other for other in hosts.everyone(db) if other.id != old.id]
         nodes = node_machines.current(db)
         if new.hostname != old.hostname:
             self._check_can_rename(db, old, nodes)
-        if (new.hostname, new.mac) != (old.hostname, old.mac):
-            _check_unique(new, others)
-            _check_is_own_node(old, new, nodes)
         if new.mac != old.mac and boot_once.find(db, old.id) is not None:
             raise Invalid(f"{old.hostname} waits to boot a tool: cancel that first", "mac")
-        if new.options.address != old.options.address:
-            _check_address(new, others, nodes)
-            _check_address_conflicts(db, new, self.config.server.public_url)
-        check_options(self.config, self.server_types.current[self._known(new.server_type)], new)
         leaves = self.server_types.is_standalone(new) and not self.server_types.is_standalone(old)
         if leaves and self.access.joins(old) and _node_named_like(old, nodes) is not None:
             raise Invalid(
@@ -216,56 +203,3 @@ def _check_idle(db: Db, host: Host) -> None:
         raise Conflict(
             f"{host.hostname} waits for its {kind_words(rollout.kind)}: leave it out on the page {page} first"
         )
-
-
-def _check_unique(host: Host, others: list[Host]) -> None:
-    """Raise `Invalid` if another host has the same name or MAC address."""
-    for other in others:
-        if other.hostname.lower() == host.hostname.lower():
-            raise Invalid(f"the name {host.hostname} belongs to the host with {other.mac}", "hostname")
-        if other.mac == host.mac:
-            raise Invalid(f"{host.mac} belongs to the host {other.hostname}", "mac")
-
-
-def _check_is_own_node(old: Host, new: Host, nodes: list[NodeMachine]) -> None:
-    """Raise `Invalid` if the new MAC address is that of a node with another name, or the reverse.
-
-    Name and NIC must mean one machine. Otherwise provd would check one and erase another.
-    """
-    field = "hostname" if new.hostname != old.hostname else "mac"
-    for node in nodes:
-        named = node.is_called(new.hostname)
-        has_nic = node.machine.has(new.mac)
-        if has_nic and not named:
-            raise Invalid(f"{new.mac} is a network card of {node}, and needs its name", field)
-        if named and node.machine.links and not has_nic:
-            raise Invalid(f"{node} has no network card {new.mac}", field)
-
-
-def _check_address_conflicts(db: Db, host: Host, public_url: str) -> None:
-    """Raise `Invalid` if the host's new static address certainly belongs to provd or to a guest.
-
-    This uses only stored data. The checks of an installation also search for machines that provd does not
-    know.
-    """
-    if (address := host.options.address) is None or address.cidr.ip == host.ip:
-        return
-    for conflict in address_conflicts.recorded_conflicts(
-        address.cidr.ip, [host.mac], infrastructure_guests.get(db), public_url
-    ):
-        if conflict.is_certain:
-            raise Invalid(f"{conflict.address} is the address of {conflict.who}", "address.cidr")
-
-
-def _check_address(host: Host, others: list[Host], nodes: list[NodeMachine]) -> None:
-    """Raise `Invalid` if the host's static address belongs to another host or node."""
-    if host.options.address is None:
-        return
-    wanted = host.options.address.cidr.ip
-    for other in others:
-        static = other.options.address
-        if wanted in (other.ip, static.cidr.ip if static else None, *(other.options.links or ())):
-            raise Invalid(f"{wanted} is the address of {other.hostname}", "address.cidr")
-    for node in nodes:
-        if str(wanted) in node.addresses and not node.is_called(host.hostname):
-            raise Invalid(f"{wanted} is the address of {node}", "address.cidr")

@@ -1,20 +1,20 @@
 """Registers, configures and removes hosts."""
 
+from datetime import datetime
 from typing import Annotated
 
 from attrs import Factory, evolve, frozen
 
-from provd.baremetal.installer.plan import check_options
 from provd.baremetal.power.passwords import PowerPasswords, without_passwords
 from provd.cluster.old_volumes.records import list_adopted
 from provd.config.provisioning import Config
-from provd.config.server_types import ServerType, ServerTypes
+from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.identity import HostIdentity, Identity, Question, parse_label
 from provd.domain.cluster.recognition import recognize
-from provd.domain.errors import Conflict, Invalid
+from provd.domain.errors import Conflict, Duplicate
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, parse_hostname, parse_reason
-from provd.domain.lifecycle import BOOTS, Boots
+from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.domain.provisioning.declared_options import (
     declare,
     differences,
@@ -22,7 +22,9 @@ from provd.domain.provisioning.declared_options import (
     settings_of,
     with_learned,
 )
+from provd.domain.versions import check_version
 from provd.provisioning.hosts.allocator import Allocator
+from provd.provisioning.hosts.host_check import HostCheck, Taken, host_version
 from provd.provisioning.hosts.server_type import IMPORTED, awaits_type, has_too_few_disks, with_type
 from provd.provisioning.hosts.used_names import UsedNames
 from provd.store import hosts, operations
@@ -31,6 +33,9 @@ from provd.store.cluster import node_machines
 from provd.store.database import Db
 from provd.store.host_changes import AppState, Change
 from provd.store.host_os import removed_hosts
+
+UNREGISTERED = HostId(0)
+"""The ID of a host that exists only in memory."""
 
 
 @frozen(kw_only=True)
@@ -71,21 +76,42 @@ class HostRegistry:
             lambda change: self.add(change, wanted, by, Allocator(change.db, used))
         )
 
-    def add(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> Host:
+    def check_in(self, db: Db) -> HostCheck:
+        """Return the rules for the values of hosts, as they apply to this state of the database."""
+        return HostCheck(db, self._config, self._server_types)
+
+    def add(
+        self,
+        change: Change,
+        wanted: HostDefinition,
+        by: str,
+        allocator: Allocator,
+        rules: HostCheck | None = None,
+    ) -> Host:
         """Register a host, with a name and an address from `allocator` where it needs them, and return it.
 
         If the machine was imported and is still unconfigured, that host is updated instead. Raises `Invalid`
-        if the host could not be installed, and `Conflict` if its MAC address or name is in use.
+        for a wrong value, and `Conflict` if its MAC address or name is in use.
         """
-        server_type = self._server_type(wanted.server_type)
-        name = _fixed_name(change.db, wanted) or allocator.hostname(server_type.hostname_prefix)
+        rules = rules or self.check_in(change.db)
+        server_type = rules.server_type(wanted.server_type)
         if (imported := self._imported(change.db, wanted)) is not None:
             hosts.set_mac(change.db, imported.id, wanted.mac)
-            return self.update(change, hosts.get(change.db, imported.id), wanted, by, allocator)
+            return self.update(change, hosts.get(change.db, imported.id), wanted, by, allocator, rules)
+        name = (
+            wanted.hostname
+            or _node_name(change.db, wanted.mac)
+            or allocator.hostname(server_type.hostname_prefix)
+        )
         label = hosts.label_seen(change.db, wanted.mac)
         declared = without_passwords(wanted.options)
         learned = without_passwords(wanted.learned)
         options = options_of(settings_of(learned) | settings_of(declared))
+        new = unregistered(name, wanted.mac, wanted.server_type, change.at)
+        try:
+            rules.check(evolve(new, options=options, declared=declared), serial=wanted.serial)
+        except Taken as exc:
+            raise Duplicate(str(exc), exc.field) from exc
         if options.address is None and not options.dhcp and server_type.addresses is not None:
             options = evolve(options, address=allocator.address(server_type.addresses))
         host_id = hosts.register(change.db, name, wanted.mac, wanted.server_type, declared, change.at).id
@@ -94,7 +120,6 @@ class HostRegistry:
         removed_hosts.give_back(change.db, host)
         list_adopted(change.db)
         self._power_passwords.save(change.db, host, wanted.options)
-        check_options(self._config, server_type, host)
         if wanted.serial is not None:
             identities.put(change.db, host.id, HostIdentity(known=wanted.serial, confirmed=True))
         elif label:  # reported by the machine itself, so somebody has to confirm it
@@ -120,8 +145,8 @@ class HostRegistry:
         """
         if wanted.server_type == IMPORTED or IMPORTED not in self._server_types.current:
             return None
-        name = _fixed_name(db, evolve(wanted, hostname=None))
-        if name is None or name not in hosts.hostnames(db):
+        name = _node_name(db, wanted.mac)
+        if name is None or name not in hosts.hostnames(db) or wanted.hostname not in (None, name):
             return None
         host = hosts.named(db, name)
         is_mac_free = all(other.id == host.id for other in hosts.find_by_mac(db, [wanted.mac]))
@@ -129,12 +154,18 @@ class HostRegistry:
         return host if is_mac_free and is_plain and awaits_type(db, self._server_types, host) else None
 
     def update(
-        self, change: Change, host: Host, wanted: HostDefinition, by: str, allocator: Allocator
+        self,
+        change: Change,
+        host: Host,
+        wanted: HostDefinition,
+        by: str,
+        allocator: Allocator,
+        rules: HostCheck | None = None,
     ) -> Host:
         """Update a registered host to match its definition, and return it.
 
         Only what differs from its last definition is changed. Without a `serial` or `protected`, the host
-        keeps its own. Raises `Conflict` for what cannot change, and `Invalid` if it could not be installed.
+        keeps its own. Raises `Conflict` for what cannot change, and `Invalid` for a wrong value.
         """
         if wanted.hostname not in (None, host.hostname):
             raise Conflict(
@@ -150,6 +181,7 @@ class HostRegistry:
             new = with_learned(new, learned)
         if wanted.server_type != host.server_type:
             new = self._change_type(change, new, wanted.server_type, by, allocator)
+        (rules or self.check_in(change.db)).check(new, host, wanted.serial)
         host = self._save(change, host, new, wanted.options, by)
         identity = identities.get(change.db, host.id)
         if wanted.serial is not None and not identity.is_confirmed_as(wanted.serial):
@@ -165,22 +197,12 @@ class HostRegistry:
             host = self._protect(change, host, wanted.protected or "", by)
         return host
 
-    def _server_type(self, key: str) -> ServerType:
-        """Return the server type with this key. Raises `Invalid` if there is none."""
-        server_type = self._server_types.current.get(key)
-        if server_type is None:
-            known = ", ".join(sorted(self._server_types.current)) or "none"
-            raise Invalid(
-                f"server type {key!r} not found in server-types.yaml. Known types: {known}", "server_type"
-            )
-        return server_type
-
     def _change_type(self, change: Change, host: Host, key: str, by: str, allocator: Allocator) -> Host:
         """Change the host's server type, log that, and return the host with the options that follow from it.
 
         Raises `Conflict` if the host is busy.
         """
-        server_type = self._server_type(key)
+        server_type = self.check_in(change.db).server_type(key)
         if (busy := operations.busy(change.db, host)) is not None:
             raise Conflict(busy)
         host = with_type(change.db, self._server_types, host, key, allocator)
@@ -209,16 +231,20 @@ class HostRegistry:
 
         await self._app_state.change(write)
 
-    async def configure(self, host_id: HostId, options: HostOptions, by: str) -> Host:
+    async def configure(
+        self, host_id: HostId, options: HostOptions, by: str, if_match: str | None = None
+    ) -> Host:
         """Replace the options of a host, which keeps its learned address and disks unless they name others.
 
-        An option that does not change stays declared or learned. Raises `Invalid` if the host could not be
-        installed.
+        An option that does not change stays declared or learned. Raises `Invalid` for a wrong value, and
+        `Changed` if the host is not of the version `if_match`.
         """
 
         def write(change: Change) -> Host:
             host = hosts.get(change.db, host_id)
+            check_version(if_match, host_version(change.db, host))
             new = declare(host, differences(host.options, without_passwords(options)))
+            self.check_in(change.db).check(new, host)
             has_password = options != without_passwords(options)
             return self._save(change, host, new, options, by, is_news=has_password)
 
@@ -227,10 +253,7 @@ class HostRegistry:
     def _save(
         self, change: Change, old: Host, new: Host, given: HostOptions, by: str, *, is_news: bool = False
     ) -> Host:
-        """Validate and store the options of `new`, and separately the power passwords in `given`."""
-        server_type = self._server_types.of(new)
-        if server_type is not None and (old.options, old.server_type) != (new.options, new.server_type):
-            check_options(self._config, server_type, new)
+        """Store the options of `new`, and separately the power passwords in `given`."""
         hosts.save_declared(change.db, new)
         has_given_drivers = without_passwords(given).power == new.options.power
         self._power_passwords.save(change.db, new, given if has_given_drivers else new.options)
@@ -239,14 +262,18 @@ class HostRegistry:
             change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=new.id))
         return hosts.get(change.db, new.id)
 
-    async def protect(self, host_id: HostId, reason: str, by: str) -> Host:
+    async def protect(self, host_id: HostId, reason: str, by: str, if_match: str | None = None) -> Host:
         """Protect the host against rebuilds, or remove the protection if `reason` is empty.
 
         Protecting it raises `Conflict` during an operation.
         """
-        return await self._app_state.change(
-            lambda change: self._protect(change, hosts.get(change.db, host_id), reason, by)
-        )
+
+        def write(change: Change) -> Host:
+            host = hosts.get(change.db, host_id)
+            check_version(if_match, host_version(change.db, host))
+            return self._protect(change, host, reason, by)
+
+        return await self._app_state.change(write)
 
     def _protect(self, change: Change, host: Host, reason: str, by: str) -> Host:
         """Set and log the host's protection in this transaction. An empty `reason` removes it."""
@@ -313,17 +340,21 @@ class HostRegistry:
         await self._app_state.change(write)
 
 
-def _fixed_name(db: Db, wanted: HostDefinition) -> str | None:
-    """Return the name that the operator or the cluster has given the machine, or None if it has none.
+def unregistered(name: str, mac: Mac, server_type: str, at: datetime) -> Host:
+    """Return a host without options that exists only in memory, for the checks."""
+    return Host(
+        id=UNREGISTERED,
+        hostname=name,
+        mac=mac,
+        server_type=server_type,
+        options=HostOptions(),
+        state=State.REGISTERED,
+        state_since=at,
+        registered_at=at,
+    )
 
-    Raises `Conflict` if the two differ.
-    """
-    recognized = recognize(node_machines.current(db), wanted.hostname or "", wanted.mac, None, ())
-    if recognized is None:
-        return wanted.hostname
-    if wanted.hostname is not None and not recognized.cluster_node.is_called(wanted.hostname):
-        raise Conflict(
-            f"{wanted.mac} is a network card of {recognized.cluster_node}: "
-            f"register it as {recognized.cluster_node.name}"
-        )
-    return wanted.hostname or parse_hostname(recognized.cluster_node.name)
+
+def _node_name(db: Db, mac: Mac) -> str | None:
+    """Return the name of the cluster node that has this network card, or None."""
+    recognized = recognize(node_machines.current(db), "", mac, None, ())
+    return parse_hostname(recognized.cluster_node.name) if recognized is not None else None

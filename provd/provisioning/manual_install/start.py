@@ -9,13 +9,15 @@ from cattrs import override
 from provd.config.server_types import ServerTypes
 from provd.domain.cluster.untested import Untested
 from provd.domain.errors import Conflict, Invalid
-from provd.domain.hosts import Host, HostId, HostOptions, StaticAddress, parse_hostname
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
+from provd.domain.hosts import Host, HostOptions, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation
 from provd.domain.text.secrets import Secret
 from provd.operations.runner import Operations
 from provd.provisioning.hosts.allocator import Allocator
-from provd.provisioning.hosts.register import HostDefinition, HostRegistry
+from provd.provisioning.hosts.host_check import HostCheck
+from provd.provisioning.hosts.register import UNREGISTERED, HostDefinition, HostRegistry, unregistered
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.manual_install.log_in import with_temporary_key
 from provd.provisioning.manual_install.target import ManualInstallReader, ManualLogin, ManualSystem
@@ -35,9 +37,6 @@ from provd.store.cluster import node_machines
 from provd.store.database import Db, Store, now
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
-
-UNREGISTERED = HostId(0)
-"""The ID of a host that exists only in memory, for the checks."""
 
 
 @frozen(kw_only=True)
@@ -91,7 +90,10 @@ class SystemAdder:
             host=host,
             choices=evolve(facts.choices, accept_untested=request.accept_untested),
         )
-        return evolve(run_checks(facts), participle="added"), facts
+        report = evolve(run_checks(facts), participle="added")
+        if not report.final_blockers:  # Those have the better advice for a machine that runs already.
+            self.store.read(lambda db: self._rules(db).check(evolve(host, ip=None)))
+        return report, facts
 
     async def start(self, request: AddRequest, by: str) -> Operation:
         """Run the checks, register the system as a host, and start the operation that adds it to the cluster.
@@ -111,6 +113,10 @@ class SystemAdder:
                 self.passwords.give(operation.id, request.cluster_password)
         return operation
 
+    def _rules(self, db: Db) -> HostCheck:
+        """Return the rules for hosts without the stored guests, because the plan has just read the guests."""
+        return evolve(self.registry.check_in(db), guests=InfrastructureGuests())
+
     def _host(self, request: AddRequest, target: ManualSystem, db: Db) -> Host:
         """Return the host that the system would become, without storing it.
 
@@ -119,18 +125,9 @@ class SystemAdder:
         """
         known = _unused_host(db, target)
         name = request.hostname or parse_hostname(target.fresh.name)
-        if name in hosts.hostnames(db) - {known and known.hostname}:
+        if hosts.is_name_taken(db, name, known.id if known else UNREGISTERED):
             raise _name_is_taken(name)
-        host = known or Host(
-            id=UNREGISTERED,
-            hostname=name,
-            mac=target.mac,
-            server_type="",
-            options=HostOptions(),
-            state=State.REGISTERED,
-            state_since=now(),
-            registered_at=now(),
-        )
+        host = known or unregistered(name, target.mac, "", now())
         return evolve(
             host,
             hostname=name,
@@ -145,14 +142,14 @@ class SystemAdder:
         """
         db = change.db
         host_id = host.id
-        if any(other.hostname == host.hostname and other.id != host_id for other in hosts.everyone(db)):
+        if hosts.is_name_taken(db, host.hostname, host_id):
             raise _name_is_taken(host.hostname)
         if host_id == UNREGISTERED:
             learned = HostOptions(address=host.options.address)
             new = HostDefinition(
                 mac=host.mac, server_type=host.server_type, hostname=host.hostname, learned=learned
             )
-            host_id = self.registry.add(change, new, by, Allocator(db)).id
+            host_id = self.registry.add(change, new, by, Allocator(db), self._rules(db)).id
         hosts.rename(db, host_id, host.hostname)
         hosts.set_server_type(db, host_id, host.server_type)
         hosts.set_options(db, host_id, evolve(hosts.get(db, host_id).options, address=host.options.address))

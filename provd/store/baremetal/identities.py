@@ -2,12 +2,13 @@
 
 import sqlite3
 from collections.abc import Callable, Iterator
+from functools import lru_cache
 
 from provd.domain.baremetal.identity import HostIdentity, Identity, Question
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
 from provd.store import hosts
-from provd.store.database import Db
+from provd.store.database import ROWS_KNOWN, Db
 from provd.store.json_columns import from_json, to_json
 
 Waiting = tuple[Host, Question, Identity, Identity | None]
@@ -39,6 +40,11 @@ def update(db: Db, host_id: HostId, step: Callable[[HostIdentity], HostIdentity]
     identity = step(get(db, host_id))
     put(db, host_id, identity)
     return identity
+
+
+def everyone(db: Db) -> dict[HostId, HostIdentity]:
+    """Return the stored identities by host."""
+    return {HostId(row["host_id"]): _identity_from_row(row) for row in db.execute("SELECT * FROM identities")}
 
 
 def undecided(db: Db) -> dict[HostId, HostIdentity]:
@@ -81,6 +87,7 @@ def _text(identity: Identity | None) -> str | None:
     return to_json(identity) if identity is not None else None
 
 
+@lru_cache(maxsize=ROWS_KNOWN)
 def _identity_from_row(row: sqlite3.Row) -> HostIdentity:
     def parsed(text: str | None) -> Identity | None:
         return from_json(text, Identity) if text is not None else None

@@ -10,10 +10,11 @@ from provd.domain.accounts import ROOT, is_account
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict, Invalid, NotFound
 from provd.domain.roles import Role
+from provd.domain.versions import check_version, version_of
 from provd.store.admin import accounts
 from provd.store.database import Db
 from provd.store.host_changes import AppState, Change
-from provd.web.http.endpoints import endpoint
+from provd.web.http.endpoints import IfMatch, endpoint, send_etag
 
 
 @frozen(kw_only=True)
@@ -46,7 +47,7 @@ def blueprint(app_state: AppState) -> Blueprint:
 
     @routes.put("/api/accounts/<name>")
     @endpoint
-    async def set_account(name: str, body: AccountRequest) -> AccountView:
+    async def set_account(name: str, body: AccountRequest, *, if_match: IfMatch = None) -> AccountView:
         """Give a Proxmox VE account a role.
 
         It applies to its open sessions too.
@@ -58,12 +59,14 @@ def blueprint(app_state: AppState) -> Blueprint:
             roles = accounts.roles(change.db)
             if not roles:
                 raise Conflict("provd has no cluster, so it has no accounts. Connect one first")
+            check_version(if_match, version_of(roles.get(name)))
             if roles.get(name) is not body.role:
                 accounts.put(change.db, name, body.role)
                 message = f"{by} gave the account {name} the role {body.role}"
                 change.note(NewActivity(event=Event.ACCESS_ROLE_CHANGED, message=message))
 
         await app_state.change(work)
+        send_etag(version_of(body.role))
         return {"name": name, "role": body.role}
 
     @routes.delete("/api/accounts/<name>")

@@ -18,13 +18,14 @@ from provd.admin.self_backup.restore import Restored, RestoreRequest
 from provd.admin.self_backup.survival import NEEDED_OFFLINE
 from provd.domain.checks import CheckView, check_view
 from provd.domain.errors import ClusterFailed, Refused
+from provd.domain.versions import version_of
 from provd.parts import Parts
 from provd.store.admin.self_backup import DestinationKind
 from provd.store.database import timestamp
 from provd.system.own_machine import is_own
 from provd.web.admin.database_dump import TemporaryFileBody
 from provd.web.admin.running import reload_blocker
-from provd.web.http.endpoints import Accepted, Header, Media, endpoint
+from provd.web.http.endpoints import Accepted, Header, IfMatch, Media, endpoint, send_etag
 from provd.web.http.request_security import BYTES
 
 
@@ -148,9 +149,10 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @routes.put("/api/recovery/directory")
     @endpoint
-    async def set_copy_directory(body: CopyDirectoryRequest) -> RecoveryView:
+    async def set_copy_directory(body: CopyDirectoryRequest, *, if_match: IfMatch = None) -> RecoveryView:
         """Also write backups to this directory, such as the mount of a NAS."""
-        await copies.set_directory(body.directory.strip(), g.actor)
+        await copies.set_directory(body.directory.strip(), g.actor, if_match)
+        send_etag(version_of(body.directory.strip()))
         return recovery_view(parts)
 
     @routes.post("/api/recovery/copies")

@@ -21,6 +21,7 @@ from provd.status.waits import delay_of
 from provd.store import hosts, operations
 from provd.store.baremetal import hardware
 from provd.store.host_options import options_to_json
+from provd.web.hosts.edit import tagged_host_view
 from provd.web.hosts.hardware import HardwareView, hardware_views
 from provd.web.hosts.host import rebuild_dialog
 from provd.web.hosts.host_views import (
@@ -33,7 +34,7 @@ from provd.web.hosts.host_views import (
     single_host_view,
 )
 from provd.web.hosts.machine_questions import MachineView, undecided_machines
-from provd.web.http.endpoints import ROWS, Accepted, Created, Limit, endpoint
+from provd.web.http.endpoints import ROWS, Accepted, Created, IfMatch, Limit, endpoint
 from provd.web.http.errors import problem, request_channel
 from provd.web.http.request_bodies import (
     MachineRequest,
@@ -121,7 +122,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_host(host_id: HostId) -> HostView:
         """Show a host."""
-        return single_host_view(parts, parts.app_state.host(host_id))
+        return tagged_host_view(parts, parts.app_state.host(host_id))
 
     @api.get("/hosts/<id:host_id>/hardware")
     @endpoint
@@ -157,21 +158,21 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @api.patch("/hosts/<id:host_id>")
     @endpoint
-    async def configure_host(host_id: HostId, body: OptionsRequest) -> HostView:
+    async def configure_host(host_id: HostId, body: OptionsRequest, *, if_match: IfMatch = None) -> HostView:
         """Replace the options of a host. It keeps a learned address and disks unless you name others.
 
         Boot options apply from the next PXE boot, the others from the next rebuild.
         """
-        return single_host_view(
-            parts, await parts.provisioning.registry.configure(host_id, body.options, g.actor)
+        return tagged_host_view(
+            parts, await parts.provisioning.registry.configure(host_id, body.options, g.actor, if_match)
         )
 
     @api.put("/hosts/<id:host_id>/protection")
     @endpoint
-    async def protect_host(host_id: HostId, body: ProtectionRequest) -> HostView:
+    async def protect_host(host_id: HostId, body: ProtectionRequest, *, if_match: IfMatch = None) -> HostView:
         """Protect a host from rebuilds and removal from the cluster."""
-        return single_host_view(
-            parts, await parts.provisioning.registry.protect(host_id, body.reason, g.actor)
+        return tagged_host_view(
+            parts, await parts.provisioning.registry.protect(host_id, body.reason, g.actor, if_match)
         )
 
     @api.delete("/hosts/<id:host_id>/protection")

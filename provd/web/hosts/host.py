@@ -19,6 +19,7 @@ from provd.domain.provisioning.products import Product
 from provd.domain.text.labels import BOOT_MODES
 from provd.domain.text.wording import ending
 from provd.parts import Parts
+from provd.provisioning.hosts.host_check import host_version
 from provd.provisioning.progress.last_attempt import last_attempt
 from provd.provisioning.rebuild.steps.join import has_joined
 from provd.status.hosts import displayed_host
@@ -93,6 +94,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         boot_choice = parts.server_types.boot_choice(host)
         return page.draw(
             **rebuild_dialog(parts, host),
+            version=read(lambda db: host_version(db, host)),
             machines=undecided_machines(parts, host.id),
             snapshots=config_backups_view(parts, host),
             leftovers=unfinished_steps_view(parts, host),

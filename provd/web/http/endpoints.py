@@ -18,7 +18,8 @@ from functools import wraps
 from typing import Annotated, Any, Generic, ParamSpec, TypeVar, get_args, get_origin, get_type_hints
 
 from attrs import frozen
-from quart import Quart, Response, request
+from quart import Quart, Response, after_this_request, request
+from quart.typing import ResponseTypes
 from werkzeug.routing import Rule
 
 from provd.domain.errors import Invalid
@@ -79,6 +80,20 @@ class Header:
     """Annotates an argument that comes from a header."""
 
     name: str
+
+
+IfMatch = Annotated[
+    str | None, Header("If-Match"), "The `ETag` that you have read. After a change since then: status 412."
+]
+
+
+def send_etag(version: str) -> None:
+    """Give the response to the current request this version as its `ETag`."""
+
+    @after_this_request
+    async def add(response: ResponseTypes) -> ResponseTypes:
+        response.set_etag(version)
+        return response
 
 
 @frozen

@@ -1,4 +1,4 @@
-"""Errors as HTTP responses: problem documents (RFC 9457) for programs, text for pages.
+"""Errors as HTTP responses: problem documents (RFC 9457) for programs, pages for people.
 
 The class of an error (`provd/domain/errors.py`) decides the status. Unexpected errors are bugs: they are
 logged with their traceback and get a response without details.
@@ -8,13 +8,15 @@ import logging
 from collections.abc import Mapping
 from http import HTTPStatus
 
-from quart import Quart, Response, request
+from quart import Quart, Response, current_app, g, request
 from quart.json import dumps
 from werkzeug.exceptions import HTTPException, InternalServerError, MethodNotAllowed
 
 from provd.domain.errors import (
     BadPeer,
+    Changed,
     Conflict,
+    Duplicate,
     Invalid,
     MachineRefused,
     NeedsAnswer,
@@ -32,6 +34,7 @@ log = logging.getLogger("provd.web.http.errors")
 STATUS: Mapping[type[ProvdError], int] = {
     NotFound: 404,
     Conflict: 409,
+    Changed: 412,
     Invalid: 422,
     Refused: 409,
     BadPeer: 400,
@@ -43,6 +46,9 @@ STATUS: Mapping[type[ProvdError], int] = {
 
 FOR_PROGRAMS = ("/api/", "/events", "/healthz", "/metrics")
 """The path prefixes whose errors are problem documents instead of text."""
+
+ERROR_PAGE = "error_page"
+"""The key in `app.extensions` of the function that draws a status and its detail as a page."""
 
 NOTHING_HERE = (
     "provd has nothing for this machine now, and does not change it. The reason and the next step are on "
@@ -71,9 +77,19 @@ def plain(status: int, detail: str) -> Response:
 
 
 def refusal(status: int, detail: str, **members: object) -> Response:
-    """Return an error response: a problem document for the paths that programs use, else plain text."""
+    """Return an error response: a problem document for the paths that programs use, else a page.
+
+    It is plain text for those who have not signed in, and if the page fails too.
+    """
     if request.path.startswith(FOR_PROGRAMS):
         return problem(status, None, detail, **members)
+    if "visitor" in g and ERROR_PAGE in current_app.extensions:
+        try:
+            page: Response = current_app.extensions[ERROR_PAGE](status, detail)
+        except Exception:
+            log.exception("the error page is unavailable")
+        else:
+            return page
     return plain(status, detail)
 
 
@@ -108,6 +124,8 @@ def install(app: Quart) -> None:
         if isinstance(error, Invalid):
             errors = [{"path": path, "detail": reason} for path, reason in error.errors]
             members = {"field": error.field, "errors": errors}
+        elif isinstance(error, Duplicate):
+            members = {"field": error.field}
         elif isinstance(error, NeedsAnswer):
             members = {"field": error.field, "cause": error.reason.cause}
         detail = in_words_of(request_channel(), str(error))

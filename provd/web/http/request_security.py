@@ -263,6 +263,9 @@ def install(
                 if credentials[0] is not None and is_bearer(credentials[0]):
                     authenticator.report_token(credentials[0], request.remote_addr or "")
                 return unauthorized(route)
+            g.visitor = visitor
+            g.actor = visitor.name
+            g.still_valid = visitor.still_valid
             needed = route.read if request.method in SAFE_METHODS else route.write
             if not visitor.role.includes(needed):
                 authenticator.report_refusal(visitor.name, f"{request.method} {request.path} needs {needed}")
@@ -271,9 +274,6 @@ def install(
                 if visitor.session is not None and visitor.session.user.account:
                     command = f"account add {visitor.name}"
                 return refusal(403, f"{lacks}. Use `provd {command} --role {needed}`")
-            g.visitor = visitor
-            g.actor = visitor.name
-            g.still_valid = visitor.still_valid
         if route.plane is not Plane.MACHINE and not is_same_origin(request, visitor, own_origin):
             return refusal(403, "this request comes from a page that is not provd's")
         return await read_body(route)

@@ -11,7 +11,7 @@ from provd.admin.settings.export import ConfigFile, export
 from provd.baremetal.pxe.boot_servers import forget_dhcp_server
 from provd.domain.text.secrets import Secret
 from provd.parts import Parts
-from provd.web.http.endpoints import Media, endpoint
+from provd.web.http.endpoints import IfMatch, Media, endpoint, send_etag
 from provd.web.settings.views import SettingsView, settings_view
 
 
@@ -50,16 +50,20 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_settings() -> SettingsView:
         """Show the settings, and where each value comes from."""
+        send_etag(parts.admin.settings.version())
         return settings_view(parts)
 
     @api.patch("")
     @endpoint
-    async def change_settings(body: SettingsRequest) -> SettingsView:
+    async def change_settings(body: SettingsRequest, *, if_match: IfMatch = None) -> SettingsView:
         """Change settings: all of them or none.
 
         The values are those of provisioning.yaml and server-types.yaml. A key that a file sets is refused.
+        To guard only the keys that you change, sort them, and send their `version`s with dots between them as
+        the tag in `If-Match`.
         """
-        await parts.admin.settings.change(body.settings, by=g.actor)
+        await parts.admin.settings.change(body.settings, by=g.actor, if_match=if_match)
+        send_etag(parts.admin.settings.version())
         return settings_view(parts)
 
     @api.post("/network")

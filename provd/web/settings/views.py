@@ -19,6 +19,8 @@ class SettingView(TypedDict):
     source: Literal["file", "stored", "default"]
     file: str
     """The file that sets it, so that it cannot be changed here. Empty: there is none."""
+    version: str
+    """Changes with the stored value. It is for `If-Match`."""
 
 
 class OwnAddressView(TypedDict):
@@ -86,7 +88,13 @@ def setting_view(parts: Parts, key: str) -> SettingView:
         source = "stored"
     else:
         source = "default"
-    return {"key": key, "value": value, "source": source, "file": file}
+    return {
+        "key": key,
+        "value": value,
+        "source": source,
+        "file": file,
+        "version": parts.admin.settings.version(key),
+    }
 
 
 def _summary(parts: Parts, key: str) -> dict[str, object]:

@@ -31,7 +31,7 @@ async def test_a_node_under_another_name_is_not_erased(tmp_path, trusted):
 
         await world.call("DELETE", f"{path}?cluster=keep", expect=204)
         again = {"mac": machine.mac, "server_type": "nuc", "hostname": "nuc2"}
-        assert "register it as pve3" in await refusal("POST", "/api/hosts", again)
+        assert "use the name pve3" in await refusal("POST", "/api/hosts", again)
         assert (await world.register(machine))["hostname"] == "pve3"
 
 

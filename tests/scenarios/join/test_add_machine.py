@@ -70,10 +70,12 @@ async def test_wrong_choices_are_shown_before_the_start(world: World) -> None:
 
     lease = found["address"]
     assert "outside" not in await warnings(address=lease)
-    assert "The gateway 127.78.0.1 is outside" in await warnings(address=lease | {"gateway": "127.78.0.1"})
-    own = {"address": lease | {"cidr": "127.0.0.1/8"}}
-    assert "127.0.0.1 is the address of provd" in await warnings(**own)
-    await world.call("POST", f"{path}/install", request | own | {"force": "new"}, expect=409)
+    wider = {"cidr": "127.77.1.2/8", "gateway": "127.78.0.1"}
+    assert "The gateway 127.78.0.1 is outside" in await warnings(address=lease | wider)
+    own = {"address": lease | {"cidr": "127.0.0.1/8"}, "force": "new"}
+    for query in ("?dry_run=true", ""):
+        refusal = await world.call("POST", f"{path}/install{query}", request | own, expect=422)
+        assert "127.0.0.1 is the address of provd" in refusal["detail"]
     elsewhere = ("--address", "127.78.0.5/24", "--gateway", "127.78.0.1")
     asked = await provd("host", "install", "new", *elsewhere, config=world.lab.configuration)
     assert "address 127.78.0.5 and the gateway 127.78.0.1 are outside 127.77.1.0/24" in " ".join(

@@ -100,7 +100,9 @@ async def test_one_impossible_change_prevents_all(parts: Parts) -> None:
     before = await export(parts)
     plan = await apply(parts, *impossible, possible, query="dry_run=true")
     problems = [change["problem"] for change in plan["changes"]]
-    for problem, expected in zip(problems, ["busy", "renamed", "belongs to", "not found", ""], strict=True):
+    for problem, expected in zip(
+        problems, ["busy", "renamed", "is called pve2", "no server type", ""], strict=True
+    ):
         assert expected in problem
     refused = await apply(parts, *impossible, possible, status=409)
     assert all(problem in refused["detail"] for problem in problems)
