@@ -60,8 +60,13 @@ export function saveForm(id, method, path, body) {
 export const sentence = (reason) => `${/^(is|must|has|needs|takes) /.test(reason) ? "This " : ""}${reason.replace(/\.$/, "")}.`
   .replace(/^(an?|another|choose|each|no|select|the|there) /, (word) => word[0].toUpperCase() + word.slice(1));
 
-// Browsers would only say that the format is wrong.
 document.addEventListener("input", ({ target }) => {
+  const note = target.nextElementSibling;
+  if (note?.matches(".field-problem")) {
+    note.remove();
+    target.removeAttribute("aria-invalid");
+  }
+  // Browsers would only say that the format is wrong.
   if (!target.matches("[data-typed]")) return;
   target.setCustomValidity(target.validity.patternMismatch ? `Type exactly this name: ${target.title}` : "");
 });
@@ -106,6 +111,15 @@ export function showPasswordProblem(form, problem) {
   else if (form.elements.cluster_password?.hasAttribute("aria-invalid")) say(form, "");
 }
 
+// For a check while the form is open: shows the problem if it is about a field, and returns whether it is.
+// Without a problem, it takes the last one away.
+export function showAtField(form, problem) {
+  const isAtField = Boolean(problem && canExplain(fieldNamed(form, problem.field)));
+  if (isAtField) refuse(form, problem);
+  else say(form, "");
+  return isAtField;
+}
+
 // The API and the form may each put more of a path before a name, as in `options.address.cidr`.
 function fieldNamed(form, path) {
   const fields = [...form.elements].filter(({ name }) => name && path);
@@ -119,9 +133,8 @@ function refuse(form, problem) {
   if (!(problem instanceof Problem)) return say(form, "This page has an error. Reload it.");
   const errors = problem.errors.length ? problem.errors : [{ path: [problem.field], detail: problem.message }];
   const found = errors.map(({ path, detail }) => ({ field: fieldNamed(form, path.filter((name) => typeof name === "string").join(".")), detail }));
-  say(form, "");
   // The message of the problem is about its first error.
-  if (!canExplain(found[0].field)) say(form, problem.message);
+  say(form, canExplain(found[0].field) ? "" : problem.message);
   for (const { field, detail } of found.filter(({ field }) => field)) {
     if (field.hasAttribute("aria-invalid")) continue;
     field.closest("details")?.setAttribute("open", "");
@@ -131,7 +144,7 @@ function refuse(form, problem) {
   form.querySelector("[aria-invalid]")?.focus();
 }
 
-// The message stays below the field until the form is sent or opened again.
+// The message stays below the field until that is edited, or the form is sent or opened again.
 function explainAt(field, words) {
   const note = document.createElement("p");
   Object.assign(note, { className: "field-problem", id: `${field.id}-problem`, role: "alert" });

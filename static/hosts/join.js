@@ -1,7 +1,7 @@
 // The page that adds a system from a USB stick: provd sends the form again after each change.
 
 import { Problem, fragment, post } from "../common/api.js";
-import { wireForm } from "../common/forms.js";
+import { addressOf, showAtField, wireForm } from "../common/forms.js";
 import { merge } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
 import { onto, showLoginProblem, wireOnto } from "./manual-install.js";
@@ -11,8 +11,8 @@ let checks = 0;
 
 function request() {
   const data = new FormData(byId("join-form"));
-  const [hostname, server_type, cidr, gateway, dns] = ["hostname", "server_type", "cidr", "gateway", "dns"].map((name) => data.get(name)?.trim() || undefined);
-  const address = cidr || gateway || dns ? { cidr, gateway, dns } : undefined;
+  const [hostname, server_type] = ["hostname", "server_type"].map((name) => data.get(name)?.trim() || undefined);
+  const address = addressOf(byId("join-form"));
   return { onto: onto(), hostname, server_type, address, accept_untested: data.getAll("accept_untested") };
 }
 
@@ -26,13 +26,14 @@ async function check() {
   const mine = ++checks;
   byId("join-go").disabled = true;
   say("Checking…", "");
+  showAtField(byId("join-form"));
   try {
     const html = await fragment("POST", `${PATH}?dry_run=true`, request());
     if (mine === checks) merge(byId("join-form"), html);
   } catch (problem) {
     if (!(problem instanceof Problem)) throw problem;
     if (mine !== checks) return;
-    say(problem.message, "blocked");
+    say(showAtField(byId("join-form"), problem) ? "Correct the marked field." : problem.message, "blocked");
     showLoginProblem(problem);
   }
 }

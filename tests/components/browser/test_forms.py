@@ -50,6 +50,8 @@ def test_a_bad_value_gets_one_verdict(tmp_path, visit, browser_errors, screensho
                 for name, field in fields.items():
                     expect(field).to_have_value(bad.values[name])
                     field.fill(earlier[name])
+                if bad.values[bad.field] != earlier[bad.field]:
+                    expect(form.locator(".field-problem")).to_have_count(0)
 
         open_page(page, "/add")
         page.locator("[data-act=register]").first.click()
@@ -214,7 +216,7 @@ def test_a_form_waits_for_its_script(lab, visit, browser_errors, screenshots):
     page.reload()
     page.locator("#heartbeat-url").fill("http://127.0.0.1:1/secret")
     press(page.locator("#heartbeat"), "Save")
-    expect(page.locator("h1")).to_have_text("Nothing was sent")
+    expect(page.locator("h1")).to_have_text("Nothing was done")
     assert page.url == f"{lab.url}/settings"
     screenshots.observe(page, "a form without its script")
     page.get_by_role("link", name="Open the page again").click()

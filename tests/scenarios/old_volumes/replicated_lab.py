@@ -144,6 +144,6 @@ async def replicated(directory, *, others=(1, 2)):
         await world.start()
         await world.register_node(lab.machine)
         for number in others:
-            await world.register(world.machine(number + 10), hostname=f"pve{number}")
+            await world.register_bare_node(f"pve{number}")
         await world.power_on_node(lab.machine)
         yield lab

@@ -171,11 +171,11 @@ async def test_a_new_provd_lists_the_jobs_on_the_dead_node_once_that_is_register
             while not world.rows("SELECT 1 FROM paused_replication"):
                 await wait_for_change(0.2)
         await world.register(world.machine(14), hostname="nas")
-        await world.register(world.machine(11), hostname="pve1")
+        await world.register_bare_node("pve1")
         assert world.rows(listed) == [("nas",)]
         await world.register_node(lab.machine)
         assert world.rows(listed) == [("nas",), ("pve3",)]
-        await world.register(world.machine(12), hostname="pve2")
+        await world.register_bare_node("pve2")
         await world.power_on_node(lab.machine)
         await lab.until_targets(pve1=True, pve3=True)
         lab.run_jobs()

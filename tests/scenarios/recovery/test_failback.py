@@ -143,12 +143,7 @@ async def test_the_advice_of_a_failed_return_works(tmp_path):
         assert not list(world.cluster.pve.glob("nodes/*/*/*.rescued-from-*"))
         assert (await run(re.search("`(pct set 106 .*?)` on pve1", str(failed))[1])).exit_status == 0
         stay = re.search("`provd (host return pve3 --stay) ID`", str(failed))[1].split()
-        await world.call(
-            "POST",
-            "/api/hosts",
-            {"mac": "02:00:00:00:00:01", "server_type": "nuc", "hostname": "pve1"},
-            expect=201,
-        )
+        await world.register_bare_node("pve1")
         await world.call("POST", "/api/cluster")
         stayed = await provd(*stay, "107", "-y", config=world.lab.configuration)
         assert stayed.status == 0

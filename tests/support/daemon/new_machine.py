@@ -16,7 +16,7 @@ SLOTS = ("nvme0n1", "nvme1n1", "nvme2n1", "nvme3n1")
 
 async def inspect_beside_a_mirror(world: World) -> tuple[Machine, Json]:
     """Returns the machine and its host. Disk 0 has data, 1 and 2 are blank, and 3 is blank and larger."""
-    node = await world.register(world.machine(9), hostname="pve1")
+    node = await world.register_bare_node("pve1")
     await world.call("GET", "/api/cluster")
     with open_store(world.database) as store:
         layout = Layout(filesystem="zfs", raid="raid1", disks=("A", "B"))

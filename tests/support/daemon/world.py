@@ -26,6 +26,7 @@ import trio
 import yaml
 from attrs import define, field
 
+from deploy.lab.cluster.api.api_node import default_mac
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.state import Storage
 from deploy.lab.database_writes import LONGEST_TIME_LIMIT, when
@@ -463,6 +464,13 @@ class World:
 
     async def register_node(self, machine: Machine, **more: object) -> Json:
         return await self.register(machine, hostname=self.hostname(machine), **more)
+
+    async def register_bare_node(self, name: str) -> Json:
+        """Register one of `nodes`, which have no machine, by the card that it reports."""
+        mac = default_mac(self.cluster.read().nodes[name].nodeid)
+        return await self.call(
+            "POST", "/api/hosts", {"mac": mac, "server_type": "nuc", "hostname": name}, expect=201
+        )
 
     def power_on(self, machine: Machine) -> None:
         """Power on the machine by hand, and choose PXE boot in the boot menu."""

@@ -57,6 +57,18 @@ def test_the_sheet_comes_first_and_the_password_follows_the_fingerprint(
         page.keyboard.press("Enter")
         log_in(page, manual_install["password"])
         expect(page.locator("#join-result")).to_contain_text("pve4")
+        page.get_by_text("Give it another name or address").click()
+        for label, value, field, words in (
+            ("Name", "localhost", "hostname", "calls itself localhost"),
+            ("Gateway", "127.77.1.254", "cidr", "This is missing."),
+        ):
+            entry = page.get_by_label(label, exact=True)
+            entry.fill(value)
+            entry.blur()
+            expect(page.locator(f"#join-{field}-problem")).to_contain_text(words)
+            entry.fill("")
+            entry.blur()
+            expect(page.locator("#join-go")).to_be_enabled()
         screenshots.observe(page, "onto join")
         page.get_by_role("button", name="Add to cluster").click()
         page.wait_for_url("**/ops/2")
