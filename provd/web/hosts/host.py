@@ -35,6 +35,7 @@ from provd.web.hosts.host_cards import installation, inventory_status, machine_v
 from provd.web.hosts.host_status import StatusFacts, blocked_actions, lasting_detail, status_line
 from provd.web.hosts.host_views import single_host_view
 from provd.web.hosts.machine_questions import undecided_machines
+from provd.web.hosts.refusals import refused_actions
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import View, activity_view, operation_view, rfc3339
 from provd.web.operations.unfinished_steps import unfinished_steps_view
@@ -120,6 +121,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             boot_modes=BOOT_MODES,
             can_drain=parts.proxmox.access.credentials.key is not None,
             blocked=blocked_actions(facts),
+            refused=refused_actions(parts, host),
             type_name=f"{server_type.display_name} ({server_type.key})" if server_type else host.server_type,
             operations=[operation_view(parts, operation) for operation in facts.past],
             lines=[
