@@ -31,6 +31,7 @@ from provd.domain.updates.schedule import (
     next_opening,
     suspension_reason,
 )
+from provd.domain.versions import check_version, version_of
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.store import operations
 from provd.store.background_jobs.registry import ScheduledJob
@@ -103,7 +104,7 @@ class UpdateScheduler:
             f"(`{again} --shut-down-guests`), or turn its reboots off (`{again} --no-restart`)."
         )
 
-    async def save(self, schedule: Schedule, by: str) -> None:
+    async def save(self, schedule: Schedule, by: str, if_match: str | None = None) -> None:
         """Store a new or changed schedule, and log that. Raises `Conflict` if its time zone is unknown.
 
         It starts nothing now: a window that is open is skipped. A suspended schedule stays suspended.
@@ -113,7 +114,8 @@ class UpdateScheduler:
             raise Conflict(problem)
 
         def write(change: Change) -> None:
-            if (former := stored.get(change.db)) == schedule:
+            check_version(if_match, version_of(former := stored.get(change.db)))
+            if former == schedule:
                 return
             if former is None:
                 stored.accept_failures(change.db)

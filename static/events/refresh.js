@@ -22,17 +22,19 @@ let etag = "";
 let timer = 0;
 
 // Attributes that hold what a reader has opened, typed, ticked or chosen.
-const READERS = { open: "dialog, details", value: "input:not([type=checkbox], [type=radio]), textarea", checked: "input", selected: "option", "aria-invalid": "*" };
+const READERS = { open: "dialog, details", value: "input:not([type=checkbox], [type=radio]), textarea", checked: "input", selected: "option", "aria-invalid": "*", "aria-errormessage": "*" };
 
 // Fields of a closed dialog get new defaults.
 const isReaders = (name, element) => READERS[name] !== undefined && element.matches(READERS[name])
   && (name === "open" || !element.closest("dialog:not([open])"));
 
 // A form stays as it is while it is sent, and catches up afterwards.
-const sent = new MutationObserver(() => {
+const sent = new MutationObserver(catchUp);
+
+function catchUp() {
   etag = "";
   refresh();
-});
+}
 
 function isBusy(element) {
   if (!element.matches("form[aria-busy=true]")) return false;
@@ -113,5 +115,7 @@ follow(({ event, host_id: host }) => {
   else refresh();
 }, refresh);
 document.addEventListener("changed", refresh);
+// The fields of a dialog have kept their values while it was open.
+document.addEventListener("close", catchUp, true);
 document.addEventListener("visibilitychange", () => document.hidden || refresh());
 waitForNext();

@@ -32,7 +32,7 @@ addEventListener("click", (event) => {
   if (!button) return;
   const blocked = button.getAttribute("aria-disabled") === "true";
   const reasons = blocked ? button.getAttribute("aria-describedby").split(" ") : [];
-  say(reasons.map((reason) => byId(reason).textContent.trim()).join(" "));
+  say(reasons.map((reason) => byId(reason).textContent.trim()).join(" "), blocked);
   if (blocked) event.stopPropagation();
 }, { capture: true });
 

@@ -2,7 +2,7 @@
 
 import { call, post } from "../common/api.js";
 import { timeWindow } from "../common/clock.js";
-import { wireForm } from "../common/forms.js";
+import { saveForm, wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
 
@@ -11,7 +11,7 @@ const OPTIONS = ["restart_hosts", "restart_guests", "shut_down_guests"];
 
 wireForm("schedule-form", async (fields) => {
   const options = Object.fromEntries(OPTIONS.map((name) => [name, name in fields]));
-  await call("PUT", PATH, { ...fields, ...options, ...timeWindow(fields) });
+  await saveForm("schedule-form", "PUT", PATH, { ...fields, ...options, ...timeWindow(fields) });
   byId("schedule-dialog").close();
   await refresh();
 });

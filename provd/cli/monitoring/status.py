@@ -61,6 +61,8 @@ def status(client: Client, output: str) -> None:
                 ("node", "health", "updates", "configuration backup"), [*map(_node_row, nodes)], none=""
             )
             explain_unknown_health(nodes)
+            if not found["health"].get("is_current", True):
+                click.echo("\nprovd has not polled the nodes lately, so their health may have changed.")
         if found["operations"]:
             click.echo()
             rows = [

@@ -135,7 +135,7 @@ def _end_command(db: Db, held: Holds) -> str:
 
 def _describe_maintenance(_: Db, held: Holds) -> str:
     if services := "".join(held.originals.values()):
-        return f"The node is in HA maintenance, so HA keeps {services} on other nodes."
+        return f"The node is in HA maintenance. It had these HA services: {services}."
     return "The node is in maintenance."
 
 

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from shlex import quote
 from types import MappingProxyType
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.provisioning.profile import Repositories
 from provd.domain.provisioning.timezones import TIMEZONES
@@ -78,7 +78,8 @@ class OtherNodes:
             yield _other_repository(name, own.repository, shared.repository, chosen)
         if own.dns and shared.dns and own.dns != shared.dns:
             message = f"{name} has the DNS server {own.dns}, but the other nodes have {shared.dns}."
-            yield _in_profile("dns", name, message, f"`dns: [{shared.dns}]`")
+            found = _in_profile("dns", name, message, f"`dns: [{shared.dns}]`")
+            yield evolve(found, advice=f"{found.advice} Or enter it as the DNS server of a static address.")
         if own.timezone and shared.timezone and own.timezone != shared.timezone:
             yield _other_timezone(name, own.timezone, shared.timezone)
         if missing := sorted((shared.bridges - own.bridges) & self.bridge_users.keys()):
@@ -113,7 +114,8 @@ def _other_timezone(name: str, own: str, shared: str) -> Difference:
     if shared not in TIMEZONES:  # The installer refuses old names, such as US/Eastern.
         return Difference("time zone", message, f"After the installation, run {command}.", f"Run {command}.")
     setting = f"`timezone: {shared}` in its options or its server type"
-    return Difference("time zone", message, f"Set {setting}.", f"Run {command}, and set {setting}.")
+    first = f"Change “Time zone” on the page Settings, or set {setting}."
+    return Difference("time zone", message, first, f"Run {command}, and set {setting}.")
 
 
 def _in_profile(subject: str, name: str, message: str, setting: str) -> Difference:

@@ -106,14 +106,17 @@ def blueprint(parts: Parts) -> Blueprint:
     async def list_hosts(
         *,
         id: Annotated[tuple[HostId, ...], "Only these hosts."] = (),
+        hostname: Annotated[str, "Only the host with this name."] = "",
         limit: Limit = HOSTS,
         after: Annotated[str, "Only hosts whose names come after this one."] = "",
     ) -> HostList | Response:
         """List hosts by name."""
         if len(id) > ROWS:
             raise Invalid(f"at most {ROWS} ids in one request", "id")
-        if id:
-            return _host_list(parts, read(lambda db: records_of(db, hosts.some(db, id))), None)
+        if id or hostname:
+            found = read(lambda db: hosts.some(db, id) if id else hosts.everyone(db))
+            named = [host for host in found if hostname.lower() in ("", host.hostname)]
+            return _host_list(parts, read(lambda db: records_of(db, named)), None)
         records = parts.store.read_cached(record_page, limit + 1, after)
         more = {"limit": limit, "after": records[limit - 1].host.hostname} if len(records) > limit else None
         return _host_list(parts, records[:limit], f"/api/hosts?{urlencode(more)}" if more else None)

@@ -17,7 +17,7 @@ from provd.web.updates.history import history_page
 from provd.web.updates.pending import guest_words, pending_of
 from provd.web.updates.repository import switchable_hosts
 from provd.web.updates.rollout import rollout_view
-from provd.web.updates.schedule import schedule_status
+from provd.web.updates.schedule import schedule_status, schedule_version
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
@@ -51,6 +51,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             steps=steps,
             history=history_page(parts.store, request.args),
             schedule=schedule_status(parts),
+            schedule_version=schedule_version(parts),
             schedule_weeks=list(Week),
             schedule_weekdays=list(Weekday),
         )

@@ -9,11 +9,12 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import OperationId
 from provd.domain.text.wording import capitalized
 from provd.domain.updates.schedule import RunResult, Schedule, Week, Weekday, suspension_reason
+from provd.domain.versions import version_of
 from provd.parts import Parts
 from provd.store.database import Db, now
 from provd.store.updates import schedule as stored
 from provd.system.time_zone import zone_named
-from provd.web.http.endpoints import endpoint
+from provd.web.http.endpoints import IfMatch, endpoint, send_etag
 from provd.web.json_views import Time, rfc3339
 
 
@@ -73,15 +74,17 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_update_schedule() -> ScheduleStatus:
         """Show the schedule of updates, its next run and the result of the last one."""
+        send_etag(schedule_version(parts))
         return schedule_status(parts)
 
     @routes.put("")
     @endpoint
-    async def set_update_schedule(body: Schedule) -> ScheduleStatus:
+    async def set_update_schedule(body: Schedule, *, if_match: IfMatch = None) -> ScheduleStatus:
         """Update the cluster in a weekly or monthly window, beginning with the next one that opens."""
         if not parts.proxmox.access.exists:
             raise Conflict("there is no cluster to update: connect or create one first")
-        await scheduler.save(body, g.actor)
+        await scheduler.save(body, g.actor, if_match)
+        send_etag(schedule_version(parts))
         return schedule_status(parts)
 
     @routes.delete("")
@@ -98,6 +101,10 @@ def blueprint(parts: Parts) -> Blueprint:
         return schedule_status(parts)
 
     return routes
+
+
+def schedule_version(parts: Parts) -> str:
+    return version_of(parts.store.read(stored.get))
 
 
 def schedule_status(parts: Parts) -> ScheduleStatus:

@@ -9,7 +9,7 @@ from support.browser.homelab import open_homelab
 from support.browser.pages import open_page
 
 
-def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit):
+def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit, browser_errors):
     with open_homelab(tmp_path / "lab", nodes=1, trusted=True) as lab:
         lab.start()
         machine = lab.world.node_machine(2)
@@ -45,3 +45,16 @@ def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit):
         expect(card).to_contain_text("Next run")
         card.get_by_role("button", name="Turn off").click()
         expect(card).to_contain_text("Off.")
+
+        browser_errors.announce("status of 412")
+        card.get_by_role("button", name="Set a schedule").click()
+        lab.call("PUT", "/api/cluster/update/schedule", {"weekday": "monday", "window": "01:00-02:00"})
+        expect(card).to_contain_text("Every Monday")
+        page.get_by_role("button", name="Save the schedule").click()
+        expect(page.get_by_role("dialog")).to_contain_text("changed elsewhere")
+        page.get_by_role("button", name="Back").click()
+        expect(page.locator("#schedule-window")).to_have_value("01:00-02:00")
+        card.get_by_role("button", name="Change the schedule").click()
+        page.locator("#schedule-window").fill("01:00-03:00")
+        page.get_by_role("button", name="Save the schedule").click()
+        expect(card).to_contain_text("Every Monday, 01:00-03:00")

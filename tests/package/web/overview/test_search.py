@@ -2,7 +2,7 @@
 
 from urllib.parse import quote
 
-from package.web.page_lab import Page, html, register
+from package.web.page_lab import Page, get, html, register
 
 
 async def test_a_host_is_found_by_each_spelling_of_its_mac(parts):
@@ -20,3 +20,11 @@ async def test_a_host_is_found_by_each_spelling_of_its_mac(parts):
     ):
         assert Page(await html(parts, f"/?q={quote(text)}")).tiles == ["pve1"], text
     assert Page(await html(parts, "/?q=5.2")).tiles == []
+
+
+async def test_the_api_finds_a_host_by_its_name(parts):
+    for number in (1, 10):
+        await register(parts, f"pve{number}", number)
+    for name, found in (("PVE1", ["pve1"]), ("pve", [])):
+        reply = await (await get(parts, f"/api/hosts?hostname={name}")).get_json()
+        assert [host["hostname"] for host in reply["hosts"]] == found
