@@ -12,6 +12,7 @@ from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Finding, Unseen
 from provd.monitoring.health.nodes import NodeReport
 from provd.parts import Parts
 from provd.store import operations
+from provd.store.cluster import maintenance
 
 HAS_GUESTS = "guests_in_maintenance"
 
@@ -41,9 +42,14 @@ def shutdown_check(parts: Parts, name: str, reports: Mapping[str, NodeReport]) -
         message = f"provd cannot tell now whether a guest runs on {name}."
         return unknown("guests", message, advice="Look in Proxmox VE before you shut it down.")
     online = {other for other, report in reports.items() if report.reading.contact is Contact.ONLINE}
-    if cluster.with_back(online).spare_votes([name, *(reports.keys() - online)]) < 0:
+    absent = {name, *(reports.keys() - online), *parts.store.read(maintenance.may_be_off)}
+    if len(cluster.nodes) > 1 and cluster.with_back(online).spare_votes(absent) < 0:
         message = f"Do not shut {name} down: the cluster would have no quorum."
         return warning("quorum", message, advice=CHECK_CLUSTER.in_words)
+    # Only the operation can see a QDevice or a node that depends on this one.
+    if warned := parts.store.read(partial(maintenance.warning_at_start, hostname=name)):
+        message = f"When the maintenance began, provd warned: {warned}"
+        return warning("quorum", message, advice="Make sure that this is solved before you shut it down.")
     return ok("guests", f"You can shut {name} down.")
 
 

@@ -3,6 +3,7 @@
 The ratio compares the CPU time per host of a large and a small file. 1.0 is linear.
 """
 
+import json
 import sys
 import time
 from pathlib import Path
@@ -13,9 +14,11 @@ import trio
 
 ROOT = Path(__file__).parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "tests")]
-from provd.domain.hosts import Mac  # noqa: E402
+from provd.domain.baremetal.identity import parse_label  # noqa: E402
+from provd.domain.hosts import HostOptions, Mac  # noqa: E402
 from provd.provisioning.hosts.declared import DeclaredHosts  # noqa: E402
 from provd.provisioning.hosts.register import HostDefinition  # noqa: E402
+from provd.store.host_options import options_from_json  # noqa: E402
 from provd.wiring import open_parts  # noqa: E402
 from support.example_config import example_config  # noqa: E402
 
@@ -31,13 +34,26 @@ server_types:
     hostname_prefix: pve
     addresses: {first: 10.0.0.10/16, last: 10.0.9.0, gateway: 10.0.0.1, dns: 10.0.0.1}
 """
-FILES = {"with names": ("dhcp", True), "without names": ("dhcp", False), "address range": ("pool", False)}
+FILES = {"all values": ("dhcp", True), "without names": ("dhcp", False), "address range": ("pool", False)}
+
+
+def static(number):
+    address = {
+        "cidr": f"10.1.{number // 200}.{number % 200 + 2}/16",
+        "gateway": "10.1.0.1",
+        "dns": "10.1.0.1",
+    }
+    return options_from_json(json.dumps({"address": address}))
 
 
 async def seconds(declared, count, server_type, named):
     definitions = [
         HostDefinition(
-            mac=Mac.parse(f"5254{n:08x}"), server_type=server_type, hostname=f"node{n}" if named else None
+            mac=Mac.parse(f"5254{n:08x}"),
+            server_type=server_type,
+            hostname=f"node{n}" if named else None,
+            serial=parse_label(f"G6AN{n:04}") if named else None,
+            options=static(n) if named else HostOptions(),
         )
         for n in range(count)
     ]

@@ -46,7 +46,10 @@ async def power_cycle(driver: Driver, settings: DriverSettings) -> None:
             if state is not PowerState.OFF:
                 raise doubt
             is_refused = False
-        if settings.reports_state:
+        # After wrong credentials, each poll would be another failed login.
+        if settings.reports_state and (
+            doubt is None or await _state(driver, settings) is not PowerState.UNKNOWN
+        ):
             try:
                 await wait_for_state(driver, settings.name, PowerState.OFF)
                 doubt = None

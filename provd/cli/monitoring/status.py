@@ -116,6 +116,6 @@ def pending_words(node: views.NodeHealthView) -> str:
 def describe_rollout(rollout: views.RenewalView) -> str:
     """Sum up a rollout, like `rebuild: pve1 done, pve2 running, pve3 waiting`, and why it pauses or waits."""
     hosts = ", ".join(f"{host['hostname']} {host['state']}" for host in rollout["hosts"])
-    delays = {"Paused": rollout["paused"], "Waiting": wait_reason(rollout)}
+    delays = {"Paused": rollout.get("paused"), "Waiting": wait_reason(rollout)}
     reasons = [f"{title}: {reason}" for title, reason in delays.items() if reason]
     return ". ".join([f"{rollout['kind']}: {hosts}", *reasons])

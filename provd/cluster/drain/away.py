@@ -35,28 +35,29 @@ def misplaced(
 ) -> Iterator[tuple[HostId, int, Away | None]]:
     """Yield each record that the cluster's list of guests contradicts: host, guest ID and the right record.
 
-    None: the guest was deleted or is back. In a maintenance, one that is back keeps its record, because it
-    has to leave again. Nothing is yielded if an operation may have moved a guest since the list was read.
+    None: the guest is back. In a maintenance, it keeps its record, because it has to leave again. So does a
+    guest that the list lacks: its return says that it is gone. Nothing is yielded if an operation may have
+    moved a guest since the list was read.
     """
     recorded = guests_away.of(db, None)
     if not recorded or departures.affected(db) or operations.has_ended_since(db, seen_at):
         return
     nodes = {guest.vmid: guest.node for guest in guests}
     for vmid, away in recorded.items():
-        if (host_id := guests_away.home_of(db, vmid)) is None or operations.active_on(db, host_id):
+        host_id = guests_away.home_of(db, vmid)
+        if (node := nodes.get(vmid)) is None or host_id is None or operations.active_on(db, host_id):
             continue
-        node = nodes.get(vmid)
-        is_home = node is not None and node.lower() == hosts.get(db, host_id).hostname
+        is_home = node.lower() == hosts.get(db, host_id).hostname
         if is_home and not away.node:  # Its migration can outlast the operation.
             continue
-        if node is None or (is_home and not maintenance.is_on(db, host_id)):
+        if is_home and not maintenance.is_on(db, host_id):
             yield host_id, vmid, None
         elif node != away.node:
             yield host_id, vmid, Away(node, away.may_restart)
 
 
 def follow_guests(db: Db, guests: Iterable[Guest], seen_at: datetime) -> None:
-    """Correct the records of guests that were moved or deleted without provd."""
+    """Correct the records of guests that were moved without provd."""
     for host_id, vmid, away in list(misplaced(db, guests, seen_at)):
         if away is None:
             forget_guest(db, host_id, vmid)

@@ -128,6 +128,12 @@ class Identity:
         text = repr((self.uuid, serials, _plain(self.product), () if serials else self.links))
         return hashlib.sha256(text.encode()).hexdigest()[:12]
 
+    @property
+    def labels(self) -> frozenset[str]:
+        """Its UUID and serial numbers, each in the one spelling in which provd compares them."""
+        uuids = [f"UUID {_in_one_order(self.uuid)}"] if self.uuid else []
+        return frozenset([*uuids, *map(_plain, self.serials)])
+
     def has(self, mac: Mac) -> bool:
         """Whether one of the machine's NICs has this MAC address."""
         return any(link.mac == mac for link in self.links)
@@ -227,11 +233,7 @@ class HostIdentity:
 
     def is_confirmed_as(self, label: Identity) -> bool:
         """Whether the known machine is confirmed and has the serial number or UUID of `label`."""
-        if not self.confirmed or self.known is None:
-            return False
-        if label.uuid:
-            return bool(self.known.uuid) and _in_one_order(label.uuid) == _in_one_order(self.known.uuid)
-        return bool(set(map(_plain, label.serials)) & set(map(_plain, self.known.serials)))
+        return self.confirmed and self.known is not None and not label.labels.isdisjoint(self.known.labels)
 
     def before_rebuild(self, running: Identity | None, *, trust_first: bool = False) -> "HostIdentity":
         """Return the record at the start of a rebuild, without an undecided machine.

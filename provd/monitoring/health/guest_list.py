@@ -81,7 +81,7 @@ class GuestList:
             return
         with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed, StoreError):
             reached = await self.connection.reach()
-            if reached.status.quorate:
+            if reached.status.is_of_cluster and reached.status.quorate:
                 before = self.current
                 self._read = new = Listing(now(), await read_guests(reached.api))
                 if before is None or set(before.guests) != set(new.guests):

@@ -208,8 +208,8 @@ class NodeWatch:
         return {operation.id for operation in self.app_state.store.read_cached(operations.active)}
 
     def _has_guests_to_follow(self) -> bool:
-        """Whether a guest of a dead node is down, or else whether guests are away or a node is in
-        maintenance while no operation moves guests.
+        """Whether a guest of a dead node is down, a node is in maintenance, or guests are away while no
+        operation moves them.
         """
         reports = self.reports().values()
         if any(
@@ -220,7 +220,7 @@ class NodeWatch:
             return True
         read = self.app_state.store.read_cached
         in_maintenance = any(node.health.status is Status.MAINTENANCE for node in reports)
-        return (in_maintenance or bool(read(guests_away.of, None))) and not read(departures.affected)
+        return in_maintenance or (bool(read(guests_away.of, None)) and not read(departures.affected))
 
     def _is_calm(self) -> bool:
         """Whether no operation is active, and neither the last survey nor poll has found HA maintenance."""

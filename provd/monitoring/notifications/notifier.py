@@ -238,7 +238,7 @@ class Notifier:
                 attempts += 1
                 pause = retry_delay(attempts)
                 if isinstance(exc, webhook.EventRefused):  # The next event should not wait for long.
-                    pause = min(pause, PAUSE_SECONDS)
+                    pause = min(pause, PAUSE_SECONDS * overtaker.refusals)
                 await self._note_failure(outbox, str(exc), pause)
             else:
                 attempts = 0

@@ -5,7 +5,7 @@ from collections.abc import Awaitable, Callable
 from copy import copy
 
 import trio
-from attrs import Factory, frozen
+from attrs import Factory, define
 
 from provd.domain.activity import Activity
 from provd.monitoring.notifications.outbox import Batch, Outbox, Standing, identity
@@ -15,12 +15,14 @@ MOST_OVERTAKEN = 3
 """An event is dropped if the webhook still refuses it after taking so many later ones, one at a time."""
 
 
-@frozen(eq=False)
+@define(eq=False)
 class Overtaker:
     """Delivers later events past a refused one, which stays first in the outbox."""
 
     outbox: Outbox
     deliver: Callable[[Batch], Awaitable[None]]
+    refusals: int = 1
+    """How many events the webhook has refused in the last attempt."""
     _delivered: set[str] = Factory(set)
     _overtaken: Counter[str] = Factory(Counter)
 
@@ -51,6 +53,7 @@ class Overtaker:
             ahead.remove(later)
             later = ahead.next(standing)
             if not later.lines and later.is_last:
+                self.refusals = len(refused)
                 return False
             if later.lines and not self.is_delivered(later):
                 try:

@@ -221,9 +221,8 @@ class MachineAdder:
         """
         if any(node.is_called(request.hostname) for node in node_machines.current(db)):
             raise name_taken(request.hostname)
-        options = evolve(self._options(host, request), disks=None, filesystem=None, raid=None)
         rules = evolve(self.registry.check_in(db), guests=InfrastructureGuests())
-        rules.check(evolve(host, hostname=request.hostname, options=options))
+        rules.check_identity(evolve(host, hostname=request.hostname, options=self._options(host, request)))
 
     async def _network_like(self, facts: RebuildFacts, request: InstallRequest) -> NetworkProposal | None:
         """Return the network that the request asks for. Raises `Invalid` if the host cannot get it."""

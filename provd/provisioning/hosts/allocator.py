@@ -1,6 +1,6 @@
 """Chooses names and addresses for new hosts that have none."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import cached_property
 from itertools import count
 
@@ -20,14 +20,21 @@ class Allocator:
     It reads what is taken once, and each search continues where the last ended.
     """
 
-    def __init__(self, db: Db, names: Collection[str] = (), options: Sequence[HostOptions] = ()) -> None:
+    def __init__(
+        self,
+        db: Db,
+        names: Collection[str] = (),
+        options: Sequence[HostOptions] = (),
+        is_free: Callable[[IPAddress], bool] = lambda _: True,
+    ) -> None:
         """`names` and `options` are those that the operator gives to hosts in this transaction.
 
-        `names` also has those for which the cluster still has files.
+        `names` also has those for which the cluster still has files. `is_free` can rule out more addresses.
         """
         self._db = db
         self._given_names = names
         self._given_options = options
+        self._is_free = is_free
         self._numbers: dict[str, Iterator[int]] = {}
         self._pools: dict[AddressPool, Iterator[IPAddress]] = {}
 
@@ -41,7 +48,7 @@ class Allocator:
     def address(self, pool: AddressPool) -> StaticAddress:
         """Reserve and return the next free address of the pool. Raises `Conflict` if all are taken."""
         for ip in self._pools.setdefault(pool, pool.addresses()):
-            if str(ip) not in self._taken_addresses:
+            if str(ip) not in self._taken_addresses and self._is_free(ip):
                 self._taken_addresses.add(str(ip))
                 return pool.static(ip)
         raise Conflict(f"all addresses from {pool.first.ip} to {pool.last} are taken")

@@ -18,7 +18,7 @@ from provd.domain.hosts import Host, HostOptions
 from provd.domain.provisioning.declared_options import replaced, split, unheeded
 from provd.domain.text.wording import listed
 from provd.provisioning.hosts.allocator import Allocator
-from provd.provisioning.hosts.host_check import HostCheck
+from provd.provisioning.hosts.host_check import Claim, HostCheck
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import type_notes
 from provd.store import hosts
@@ -142,9 +142,9 @@ class DeclaredHosts:
         unlisted = [host.hostname for host in hosts.everyone(change.db) if host.id not in defined]
         names = used | {definition.hostname for definition in definitions if definition.hostname}
         given = [part for definition in definitions for part in (definition.options, definition.learned)]
-        allocator = Allocator(change.db, names, given)
-        planned = {wanted.mac: wanted.options.address for wanted in definitions if wanted.options.address}
-        rules = evolve(self.registry.check_in(change.db), planned=planned)
+        claims = {wanted.mac: _claim(change.db, wanted) for wanted in definitions}
+        rules = evolve(self.registry.check_in(change.db), claims=claims)
+        allocator = Allocator(change.db, names, given, rules.is_free)
         changes = [self._write_one(change, definition, by, allocator, rules) for definition in definitions]
         return HostsPlan(
             changes=[host for host in changes if host.fields or host.problem],
@@ -235,3 +235,14 @@ def differences(before: Values, after: Values) -> Iterator[FieldChange]:
     for name in dict.fromkeys([*before, *after]):
         if before.get(name) != after.get(name):
             yield FieldChange(name, before.get(name), after.get(name))
+
+
+def _claim(db: Db, wanted: HostDefinition) -> Claim:
+    """Return what a definition asks for. That of a host which has moved asks for nothing."""
+    host = hosts.declared_as(db, wanted.mac, wanted.hostname)
+    name = wanted.hostname or (host.hostname if host is not None else str(wanted.mac))
+    if host is not None and host.mac != wanted.mac:
+        return Claim(name, None, False, None)
+    is_declared = wanted.options.address is not None or bool(wanted.options.dhcp)
+    address = wanted.options.address if is_declared or host is not None else wanted.learned.address
+    return Claim(name, address, is_declared, wanted.serial)

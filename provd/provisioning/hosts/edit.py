@@ -72,7 +72,11 @@ class HostEditor:
             new = _edited(old, wanted)
             if wanted.server_type and wanted.server_type != old.server_type:
                 new = with_type(
-                    db, self.server_types, new, rules.server_type(wanted.server_type).key, Allocator(db)
+                    db,
+                    self.server_types,
+                    new,
+                    rules.server_type(wanted.server_type).key,
+                    Allocator(db, is_free=rules.is_free),
                 )
             new = self._with_boot_mode(new, wanted.boot_mode)
             identity = identities.get(db, host_id)

@@ -1,13 +1,15 @@
 """The rules for the values of a host, whether it is registered, edited, installed or defined in a file."""
 
-from collections.abc import Iterator, Mapping
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Mapping
+from functools import cached_property
 
 from attrs import Factory, frozen
 
 from provd.baremetal.installer.plan import check_options
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
-from provd.domain.baremetal.identity import Identity
+from provd.domain.baremetal.identity import HostIdentity, Identity
 from provd.domain.cluster.recognition import recognize
 from provd.domain.errors import Invalid
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests
@@ -28,16 +30,67 @@ class Taken(Invalid):
 
 
 @frozen
+class Claim:
+    """What a host gets in this transaction."""
+
+    name: str
+    address: StaticAddress | None
+    replaces_address: bool
+    """Whether its stored static address becomes free."""
+    serial: Identity | None
+
+
+@frozen(slots=False)
 class HostCheck:
-    """Compares a host with the stored hosts, nodes and guests. It asks no machine."""
+    """Compares hosts with the stored hosts, nodes and guests, which it reads once. It asks no machine."""
 
     db: Db
     config: Config
     server_types: ServerTypes
-    planned: Mapping[Mac, StaticAddress] = Factory(dict)
-    """The addresses that hosts get in this transaction, in place of their stored ones."""
+    claims: Mapping[Mac, Claim] = Factory(dict)
+    """Those of all hosts in a file, so that their order does not matter."""
     guests: InfrastructureGuests | None = None
     """Default: the stored ones."""
+
+    @cached_property
+    def _guests(self) -> InfrastructureGuests:
+        return self.guests or infrastructure_guests.get(self.db)
+
+    @cached_property
+    def _users(self) -> Mapping[IPAddress | str, Mapping[Mac, str]]:
+        """The names of the hosts, by their MAC address, for each IP address and each label of a machine."""
+        users = defaultdict[IPAddress | str, dict[Mac, str]](dict)
+
+        def add(mac: Mac, name: str, address: StaticAddress | None, machine: Identity | None) -> None:
+            if address is not None:
+                users[address.cidr.ip][mac] = name
+            for label in machine.labels if machine is not None else ():
+                users[label][mac] = name
+
+        machines = identities.everyone(self.db)
+        for host in hosts.everyone(self.db):
+            claim = self.claims.get(host.mac)
+            identity = machines.get(host.id, HostIdentity())
+            address = None if claim and claim.replaces_address else host.options.address
+            is_replaced = claim and claim.serial and not identity.is_confirmed_as(claim.serial)
+            add(
+                host.mac,
+                host.hostname,
+                address,
+                identity.known if identity.confirmed and not is_replaced else None,
+            )
+            for ip in filter(None, (host.ip, *(host.options.links or ()))):
+                users[ip][host.mac] = host.hostname
+        for mac, claim in self.claims.items():
+            add(mac, claim.name, claim.address, claim.serial)
+        return users
+
+    def _other_users(self, value: IPAddress | str, own: Collection[Mac]) -> Iterator[str]:
+        return (name for mac, name in self._users.get(value, {}).items() if mac not in own)
+
+    def is_free(self, ip: IPAddress) -> bool:
+        """Whether no host or guest is known to have this address, and provd does not have it."""
+        return not any(self._non_nodes(ip, ()))
 
     def server_type(self, key: str) -> ServerType:
         """Return the server type with this key. Raises `Invalid` if there is none."""
@@ -51,20 +104,25 @@ class HostCheck:
 
         With `old`, only what differs from it counts, so a stored host that breaks a rule can still be edited.
         """
+        self.check_identity(new, old, serial)
+        if (server_type := self.server_types.of(new)) is not None:
+            is_same_type = old is not None and old.server_type == new.server_type
+            check_options(self.config, server_type, new, old if is_same_type else None)
+
+    def check_identity(self, new: Host, old: Host | None = None, serial: Identity | None = None) -> None:
+        """The part of `check` for the name, the MAC address, the serial number and the address."""
+        own = {host.mac for host in (new, old) if host is not None}
         if old is None or (new.hostname, new.mac) != (old.hostname, old.mac):
             self._check_name_and_mac(new, old)
         if serial is not None:
-            self._check_serial(new, serial)
+            self._check_serial(new, own, serial)
         address = new.options.address
         before = old.options.address if old is not None else None
         if address is not None and address != before:
             check_address(address, was_node=new.layout is not None)
             ip = address.cidr.ip
-            if (before is None or before.cidr.ip != ip) and (owner := next(self._owners(ip, new), "")):
+            if (before is None or before.cidr.ip != ip) and (owner := next(self._owners(ip, new, own), "")):
                 raise Invalid(f"{ip} is the address of {owner}: choose another one", "address.cidr")
-        if (server_type := self.server_types.of(new)) is not None:
-            is_same_type = old is not None and old.server_type == new.server_type
-            check_options(self.config, server_type, new, old if is_same_type else None)
 
     def _check_name_and_mac(self, new: Host, old: Host | None) -> None:
         """Raise `Invalid` unless both are free, and mean one machine.
@@ -96,20 +154,25 @@ class HostCheck:
         is_other_node = namesake is not None and namesake.machine.links and not namesake.machine.has(mac)
         if is_other_node and not has_new_name:
             raise Invalid(f"{namesake} has no network card {mac}", "mac")
-        if is_other_node or (has_new_name and hosts.is_name_taken(self.db, name, new.id)):
+        if has_new_name and hosts.is_name_taken(self.db, name, new.id):
             raise name_taken(name)
+        if namesake is not None and is_other_node:
+            raise name_taken(
+                name,
+                f". To replace that node, register it with its old MAC address "
+                f"{namesake.machine.links[0].mac}, and run `provd host replace {name}`",
+            )
 
-    def _check_serial(self, host: Host, serial: Identity) -> None:
-        """Raise `Invalid` if the serial number or UUID is new to the host, and confirmed for another one."""
-        known = identities.everyone(self.db)
-        owners = [host_id for host_id, identity in known.items() if identity.is_confirmed_as(serial)]
-        if owners and host.id not in owners:
-            owner = hosts.get(self.db, owners[0]).hostname
+    def _check_serial(self, host: Host, own: Collection[Mac], serial: Identity) -> None:
+        """Raise `Invalid` if the serial number or UUID is new to the host, and that of another one."""
+        if identities.get(self.db, host.id).is_confirmed_as(serial):
+            return
+        for owner in (owner for label in serial.labels for owner in self._other_users(label, own)):
+            same = "" if serial.uuid else ". If both machines have this number, enter the UUID"
             label = serial.uuid or serial.serials[0]
-            advice = "" if serial.uuid else ". If both machines have this number, enter the UUID"
-            raise Invalid(f"{label} belongs to the host {owner}{advice}", "serial")
+            raise Invalid(f"{label} belongs to the host {owner}{same}. A hosts file can swap two", "serial")
 
-    def _owners(self, ip: IPAddress, host: Host) -> Iterator[str]:
+    def _owners(self, ip: IPAddress, host: Host, own: Collection[Mac]) -> Iterator[str]:
         """Yield the other hosts, nodes and guests that certainly have the address, and provd if it has it.
 
         An address that the host is running with has no other owner.
@@ -118,21 +181,18 @@ class HostCheck:
         if any(node.is_called(host.hostname) for node in nodes):
             return
         yield from map(str, nodes)
-        if ip == host.ip:
-            return
-        for other in hosts.everyone(self.db):
-            static = self.planned.get(other.mac, other.options.address)
-            used = (other.ip, static.cidr.ip if static else None, *(other.options.links or ()))
-            if other.id != host.id and ip in used:
-                yield other.hostname
-        guests = self.guests or infrastructure_guests.get(self.db)
-        conflicts = recorded_conflicts(ip, [host.mac], guests, self.config.server.public_url)
+        if ip != host.ip:
+            yield from self._non_nodes(ip, own)
+
+    def _non_nodes(self, ip: IPAddress, own: Collection[Mac]) -> Iterator[str]:
+        yield from self._other_users(ip, own)
+        conflicts = recorded_conflicts(ip, own, self._guests, self.config.server.public_url)
         yield from (conflict.who for conflict in conflicts if conflict.is_certain)
 
 
-def name_taken(name: str) -> Taken:
+def name_taken(name: str, advice: str = "") -> Taken:
     """Return the refusal of a name that another host or node has."""
-    return Taken(f"another machine is called {name}: choose another name", "hostname")
+    return Taken(f"another machine is called {name}: choose another name{advice}", "hostname")
 
 
 def host_version(db: Db, host: Host) -> str:

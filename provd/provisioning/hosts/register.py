@@ -73,7 +73,9 @@ class HostRegistry:
         """Register a host as `add` does, in a transaction of its own."""
         used = await self.used_names()
         return await self._app_state.change(
-            lambda change: self.add(change, wanted, by, Allocator(change.db, used))
+            lambda change: self.add(
+                change, wanted, by, Allocator(change.db, used, is_free=self.check_in(change.db).is_free)
+            )
         )
 
     def check_in(self, db: Db) -> HostCheck:

@@ -2,9 +2,10 @@
 
 from datetime import datetime
 
-from provd.domain.activity import Event
+from provd.domain.activity import Event, Level
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import State
+from provd.domain.operations import Kind
 from provd.store import hosts, steps, unfinished_steps
 from provd.store.database import Db, timestamp
 from provd.store.recovery import move
@@ -46,6 +47,17 @@ def may_be_off(db: Db) -> frozenset[str]:
     query = "SELECT id, hostname FROM leftovers JOIN hosts ON id = host_id WHERE step IN (?, ?)"
     rows = db.execute(query, (END, move.WAITS))
     return frozenset(row["hostname"] for row in rows.fetchall() if is_on(db, row["id"]))
+
+
+def warning_at_start(db: Db, hostname: str) -> str:
+    """Return why provd has advised against switching the node off in its last maintenance, or else ""."""
+    row = db.execute(
+        """SELECT level, message FROM activity WHERE event = ? AND operation_id =
+                  (SELECT max(id) FROM operations WHERE hostname = ? AND kind = ?)
+            ORDER BY id DESC LIMIT 1""",
+        (Event.MAINTENANCE_DRAINED, hostname, Kind.MAINTENANCE),
+    ).fetchone()
+    return str(row["message"]) if row is not None and row["level"] == Level.WARNING else ""
 
 
 def ended_since(db: Db, moment: datetime) -> frozenset[str]:

@@ -47,13 +47,15 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 def forecast_context(forecasts: Sequence[NodeForecast], gaps: Sequence[Gap]) -> Mapping[str, object]:
     """Return the variables for the templates `recovery/stakes.html`, `node.html` and `gaps.html`."""
     nodes = node_rows(forecasts, gaps)
+    checked = [forecast for forecast in forecasts if forecast.scenarios]
+    current = [forecast for forecast in checked if not forecast.problem]  # The others show their own age.
     return {
         "nodes": nodes,
         "with_gaps": len(at_risk(forecasts)),
         "stakes": loss_sentences(nodes),
         # An anchor stays the same when other gaps close, so that open folds stay with their gap.
         "gaps": {gap: _anchor(gap.name, gap.subject, gap.message, gap.advice, *gap.nodes) for gap in gaps},
-        "checked_at": min((forecast.at for forecast in forecasts if forecast.scenarios), default=None),
+        "checked_at": min((forecast.at for forecast in current or checked), default=None),
     }
 
 

@@ -168,6 +168,23 @@ async def test_a_maintenance_follows_the_cluster(tmp_path, monkeypatch):
         assert {guest.node for guest in world.cluster.read().guests} == {"pve3"}
 
 
+async def test_of_two_nodes_in_maintenance_neither_may_be_shut_down(tmp_path):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, _, _):
+        for number in (1, 2):
+            await world.until_over(
+                await world.call("POST", f"/api/hosts/{number}/maintenance", {}, expect=202)
+            )
+        both = (HOST, "/hosts/2")
+        await follow(
+            world,
+            [Change("both", nothing, each(both, ["would have no quorum"]), each(both, ["You can shut"]))],
+        )
+        await world.until_over(await world.call("DELETE", "/api/hosts/1/maintenance", expect=202))
+        await follow(
+            world, [Change("one", nothing, {"/hosts/2": ["When the maintenance began, provd warned"]})]
+        )
+
+
 async def test_unfinished_steps_and_an_outage_follow_the_cluster(tmp_path):
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], _):
         await with_guests(world, shuts_down=False)
@@ -177,12 +194,18 @@ async def test_unfinished_steps_and_an_outage_follow_the_cluster(tmp_path):
         changes = [
             Change("two guests are away", nothing, {HOST: [f"Unfinished steps .*{WEB} on .*{MAIL} on"]}),
             Change("one moves on", guest(100, node=other), each(places, [f"{WEB} on {other}"])),
-            Change("one is deleted", guest(101), {UNFINISHED: [WEB]}, {UNFINISHED: ["101"]}),
+            Change("one is back", guest(101, node="pve3"), {UNFINISHED: [WEB]}, {UNFINISHED: ["101"]}),
             Change(
                 "the last one is back",
                 guest(100, node="pve3"),
                 {UNFINISHED: ["No step is unfinished"]},
                 {HOST: ["Unfinished steps"], STATUS: ["unfinished steps"]},
+            ),
+            Change(
+                "one is deleted",
+                guest(101),
+                {HOST: [WEB]},
+                seconds=2 * monitor.AGAIN + guest_list.CURRENT_FOR.total_seconds(),
             ),
             Change(
                 "the node dies",

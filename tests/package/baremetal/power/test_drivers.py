@@ -243,6 +243,7 @@ async def test_a_fence_agent_whose_off_fails_without_a_state_switches_on(control
     with pytest.raises(PowerFailed, match="off failed"):
         await control({"driver": "fence", "agent": agent.name, "address": "127.0.0.1"}).act(PowerAction.RESET)
     assert "action=on" in (tmp_path / "log").read_text().partition("action=off")[2]
+    assert (tmp_path / "log").read_text().count("action=status") <= 2
 
 
 async def test_a_plug_that_stays_busy_gets_no_password(control):

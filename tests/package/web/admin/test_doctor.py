@@ -140,8 +140,8 @@ async def test_shows_router_settings(app: QuartTrio, doctor: Doctor) -> None:
 async def test_the_page_has_no_inline_scripts_or_styles(app: QuartTrio) -> None:
     """The Content-Security-Policy blocks them."""
     html = await (await ask(app, "GET", "/doctor")).get_data(as_text=True)
-    assert re.findall(r"<script[^>]*>", html) == [
-        f'<script type="module" src="/static/{name}.js">'
-        for name in ("common/page", "common/check", "doctor/notifications")
+    assert re.findall(r'<script(?:[^>]* src="([^"]*)")?', html) == [
+        f"/static/{name}.js"
+        for name in ("common/page", "common/early-forms", "common/check", "doctor/notifications")
     ]
     assert not re.search(r"<style|style=|\son\w+=", html)

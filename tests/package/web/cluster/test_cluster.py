@@ -12,6 +12,7 @@ import trio
 from attrs import define, evolve
 
 from deploy.lab.cluster import Cluster
+from deploy.lab.cluster.api.api_node import default_mac
 from package.proxmox.served_cluster import NET, TOKEN, served_cluster
 from provd.cluster.monitor import ClusterReport
 from provd.config.provisioning import load_config
@@ -284,7 +285,7 @@ async def test_a_paused_operation_shows_whether_its_host_is_online(tmp_path: Pat
     """It helps to decide whether the host has been installed since."""
     async with open_lab(tmp_path) as lab:
         for number in (2, 3):
-            mac = Mac(f"02:00:00:00:00:0{number}")
+            mac = Mac(default_mac(number))
             host = await lab.parts.provisioning.registry.register(
                 HostDefinition(mac=mac, server_type="c", hostname=f"pve{number}"), "a test"
             )

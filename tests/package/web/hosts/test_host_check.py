@@ -1,6 +1,7 @@
 """The rules for hosts, where they meet stored hosts, files and the nodes of the cluster."""
 
 import json
+import re
 from functools import partial
 
 import pytest
@@ -10,6 +11,7 @@ from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import HostIdentity, Identity, parse_label
 from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.hosts import Mac
+from provd.provisioning.preflight import address_conflicts
 from provd.proxmox.read.node.node_machines import NodeMachines
 from provd.store import hosts
 from provd.store.baremetal import identities
@@ -109,3 +111,39 @@ async def test_a_range_leaves_out_the_addresses_of_nodes(parts):
     await parts.admin.settings.change({"server_types.rack": values}, by="a test")
     host = await post(parts, "", {"mac": "52:54:00:00:00:09", "server_type": "rack"}, 201)
     assert host["options"]["address"] == address(5)
+
+
+async def test_the_order_of_a_file_does_not_matter_for_serial_numbers_and_freed_addresses(parts):
+    def file(*values):
+        return {
+            "hosts": [
+                {"mac": f"52:54:00:00:00:1{n}", "server_type": "compute", **own}
+                for n, own in enumerate(values)
+            ]
+        }
+
+    await post(
+        parts, "/apply", file({"serial": "G6AN1"}, {"serial": "G6AN2", "options": {"address": address(21)}})
+    )
+    swapped = file(
+        {"serial": "G6AN2", "options": {"address": address(21)}},
+        {"serial": "G6AN1", "options": {"dhcp": True}},
+    )
+    assert len((await post(parts, "/apply", swapped))["changes"]) == 2
+    shared = await post(parts, "/apply", file({"serial": "G6AN3"}, {"serial": "G6AN3"}), 409)
+    assert "G6AN3 belongs to the host" in shared["detail"]
+
+
+async def test_a_range_leaves_out_the_address_of_provd(parts, monkeypatch):
+    monkeypatch.setattr(address_conflicts, "is_own", lambda ip: str(ip) == "192.0.2.5")
+    pool = {"first": "192.0.2.5/24", "last": "192.0.2.9", "gateway": "192.0.2.1", "dns": "192.0.2.1"}
+    values = {"display_name": "Rack", "boot_disk": "/dev/sda", "hostname_prefix": "r", "addresses": pool}
+    await parts.admin.settings.change({"server_types.rack": values}, by="a test")
+    host = await post(parts, "", {"mac": "52:54:00:00:00:09", "server_type": "rack"}, 201)
+    assert host["options"]["address"] == address(6)
+
+
+async def test_the_name_of_a_dead_node_leads_to_its_old_card(parts):
+    body = {"mac": "52:54:00:00:00:09", "server_type": "compute", "hostname": "pve4"}
+    [old] = re.findall(r"old MAC address (\S+),", (await post(parts, "", body, 409))["detail"])
+    await post(parts, "", body | {"mac": old}, 201)
