@@ -42,10 +42,16 @@ def shutdown_check(parts: Parts, name: str, reports: Mapping[str, NodeReport]) -
         message = f"provd cannot tell now whether a guest runs on {name}."
         return unknown("guests", message, advice="Look in Proxmox VE before you shut it down.")
     online = {other for other, report in reports.items() if report.reading.contact is Contact.ONLINE}
-    absent = {name, *(reports.keys() - online), *parts.store.read(maintenance.may_be_off)}
-    if len(cluster.nodes) > 1 and cluster.with_back(online).spare_votes(absent) < 0:
+    absent = {name, *(reports.keys() - online)}
+    others = parts.store.read(maintenance.may_be_off) - absent
+    spare_votes = cluster.with_back(online).spare_votes
+    if len(cluster.nodes) > 1 and spare_votes(absent) < 0:
         message = f"Do not shut {name} down: the cluster would have no quorum."
         return warning("quorum", message, advice=CHECK_CLUSTER.in_words)
+    if others and spare_votes(absent | others) < 0:
+        also = f"{listed(sorted(others))}, which {'is' if len(others) == 1 else 'are'} also in maintenance"
+        message = f"Do not shut {name} down: the cluster has no quorum without it and {also}."
+        return warning("quorum", message, advice="End the other maintenance first.")
     # Only the operation can see a QDevice or a node that depends on this one.
     if warned := parts.store.read(partial(maintenance.warning_at_start, hostname=name)):
         message = f"When the maintenance began, provd warned: {warned}"

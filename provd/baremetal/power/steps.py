@@ -6,6 +6,7 @@ from typing import Any
 
 import trio
 
+from provd.baremetal.power import confirmation
 from provd.baremetal.power.confirmation import wait_for_state
 from provd.baremetal.power.driver import Driver
 from provd.domain.baremetal.power import (
@@ -46,10 +47,11 @@ async def power_cycle(driver: Driver, settings: DriverSettings) -> None:
             if state is not PowerState.OFF:
                 raise doubt
             is_refused = False
-        # After wrong credentials, each poll would be another failed login.
-        if settings.reports_state and (
-            doubt is None or await _state(driver, settings) is not PowerState.UNKNOWN
-        ):
+        if settings.reports_state and doubt and await _state(driver, settings) is PowerState.UNKNOWN:
+            await trio.sleep(
+                confirmation.CONFIRM_SECONDS
+            )  # With a wrong password, each poll would fail a login.
+        elif settings.reports_state:
             try:
                 await wait_for_state(driver, settings.name, PowerState.OFF)
                 doubt = None

@@ -1,9 +1,10 @@
 """The hold on a guest that provd has migrated off its node."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
 from functools import partial
 
+from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import Guest
 from provd.domain.hosts import HostId
 from provd.operations.context import Context
@@ -13,6 +14,7 @@ from provd.store.cluster import departures, maintenance
 from provd.store.database import Db
 from provd.store.guests import guests_away, known_guests
 from provd.store.guests.guests_away import Away
+from provd.store.host_changes import Change
 from provd.store.json_columns import to_json
 from provd.store.recovery import failback
 
@@ -35,30 +37,39 @@ def misplaced(
 ) -> Iterator[tuple[HostId, int, Away | None]]:
     """Yield each record that the cluster's list of guests contradicts: host, guest ID and the right record.
 
-    None: the guest is back. In a maintenance, it keeps its record, because it has to leave again. So does a
-    guest that the list lacks: its return says that it is gone. Nothing is yielded if an operation may have
-    moved a guest since the list was read.
+    None: the guest was deleted or is back. In a maintenance, one that is back keeps its record, because it
+    has to leave again. Nothing is yielded if an operation may have moved a guest since the list was read.
     """
     recorded = guests_away.of(db, None)
     if not recorded or departures.affected(db) or operations.has_ended_since(db, seen_at):
         return
     nodes = {guest.vmid: guest.node for guest in guests}
     for vmid, away in recorded.items():
-        host_id = guests_away.home_of(db, vmid)
-        if (node := nodes.get(vmid)) is None or host_id is None or operations.active_on(db, host_id):
+        if (host_id := guests_away.home_of(db, vmid)) is None or operations.active_on(db, host_id):
             continue
-        is_home = node.lower() == hosts.get(db, host_id).hostname
+        node = nodes.get(vmid)
+        is_home = node is not None and node.lower() == hosts.get(db, host_id).hostname
         if is_home and not away.node:  # Its migration can outlast the operation.
             continue
-        if is_home and not maintenance.is_on(db, host_id):
+        if node is None or (is_home and not maintenance.is_on(db, host_id)):
             yield host_id, vmid, None
         elif node != away.node:
             yield host_id, vmid, Away(node, away.may_restart)
 
 
-def follow_guests(db: Db, guests: Iterable[Guest], seen_at: datetime) -> None:
-    """Correct the records of guests that were moved without provd."""
+def follow_guests(change: Change, guests: Sequence[Guest], seen_at: datetime) -> None:
+    """Correct the records of guests that were moved or deleted without provd.
+
+    A deleted guest is logged and forgotten, because a new guest can get its ID.
+    """
+    db = change.db
+    existing = {guest.vmid for guest in guests}
     for host_id, vmid, away in list(misplaced(db, guests, seen_at)):
+        if vmid not in existing:
+            message = f"{known_guests.label(db, vmid)} will not return, because the cluster no longer has it"
+            change.note(
+                NewActivity(event=Event.GUEST_STAYS, message=message, level=Level.WARNING, host_id=host_id)
+            )
         if away is None:
             forget_guest(db, host_id, vmid)
         else:

@@ -87,4 +87,4 @@ class GuestList:
                 if before is None or set(before.guests) != set(new.guests):
                     self.app_state.page_signal.notify()
                 if self.app_state.store.read(lambda db: any(misplaced(db, new.guests, new.at))):
-                    await self.app_state.change(lambda change: follow_guests(change.db, new.guests, new.at))
+                    await self.app_state.change(lambda change: follow_guests(change, new.guests, new.at))

@@ -12,13 +12,13 @@ from attrs import evolve, frozen
 
 from provd.baremetal.power.passwords import without_passwords
 from provd.config.server_types import ServerTypes
-from provd.domain.baremetal.identity import best_label
+from provd.domain.baremetal.identity import Identity, best_label
 from provd.domain.errors import Conflict, Problem, Refused
 from provd.domain.hosts import Host, HostOptions
 from provd.domain.provisioning.declared_options import replaced, split, unheeded
 from provd.domain.text.wording import listed
 from provd.provisioning.hosts.allocator import Allocator
-from provd.provisioning.hosts.host_check import Claim, HostCheck
+from provd.provisioning.hosts.host_check import HostCheck, new_serial
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import type_notes
 from provd.store import hosts
@@ -28,6 +28,8 @@ from provd.store.host_changes import AppState, Change
 from provd.store.host_options import options_to_json
 
 Values = Mapping[str, object]
+Written = tuple[Host, Host | None, Identity | None]
+"""A host as it is now, as it was, and its new serial number."""
 
 
 @frozen(kw_only=True)
@@ -142,10 +144,11 @@ class DeclaredHosts:
         unlisted = [host.hostname for host in hosts.everyone(change.db) if host.id not in defined]
         names = used | {definition.hostname for definition in definitions if definition.hostname}
         given = [part for definition in definitions for part in (definition.options, definition.learned)]
-        claims = {wanted.mac: _claim(change.db, wanted) for wanted in definitions}
-        rules = evolve(self.registry.check_in(change.db), claims=claims)
+        rules = evolve(self.registry.check_in(change.db), checks_unique=False)
         allocator = Allocator(change.db, names, given, rules.is_free)
-        changes = [self._write_one(change, definition, by, allocator, rules) for definition in definitions]
+        written = [self._write_one(change, definition, by, allocator, rules) for definition in definitions]
+        final = self.registry.check_in(change.db)
+        changes = [_if_unique(host, values, final) for host, values in written]
         return HostsPlan(
             changes=[host for host in changes if host.fields or host.problem],
             unlisted=unlisted,
@@ -154,10 +157,10 @@ class DeclaredHosts:
 
     def _write_one(
         self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator, rules: HostCheck
-    ) -> HostChange:
+    ) -> tuple[HostChange, Written | None]:
         """Register the defined host, or update the one with its MAC address, and return the changed fields.
 
-        A refusal is returned as the `problem`, and not raised.
+        A refusal is returned as the `problem`, and not raised. It also returns what is still to be checked.
         """
         host = hosts.declared_as(change.db, wanted.mac, wanted.hostname)
         notes = []
@@ -167,6 +170,7 @@ class DeclaredHosts:
             )
             wanted = evolve(wanted, serial=None)
         before = flatten(_described(change.db, host, options=host.options)) if host is not None else {}
+        serial = new_serial(change.db, host, wanted.serial)
         try:
             if host is None:
                 after = self.registry.add(change, wanted, by, allocator, rules)
@@ -174,7 +178,7 @@ class DeclaredHosts:
                 after = self.registry.update(change, host, wanted, by, allocator, rules)
         except Refused as exc:
             name = host.hostname if host is not None else wanted.hostname or str(wanted.mac)
-            return HostChange(hostname=name, is_new=host is None, problem=str(exc))
+            return HostChange(hostname=name, is_new=host is None, problem=str(exc)), None
         fields = list(differences(before, flatten(_described(change.db, after, options=after.options))))
         notes += [
             f"{after.hostname} keeps the option `{name}` that an operation has given it in place of the "
@@ -194,7 +198,18 @@ class DeclaredHosts:
                     f"The file names no disks for {host.hostname}, so a rebuild erases {listed(learned)} "
                     f"again, instead of {listed(named)}. To avoid that, write `disks` under `options`."
                 )
-        return HostChange(hostname=after.hostname, is_new=host is None, fields=fields, notes=notes)
+        result = HostChange(hostname=after.hostname, is_new=host is None, fields=fields, notes=notes)
+        return result, (after, host, serial)
+
+
+def _if_unique(result: HostChange, written: Written | None, rules: HostCheck) -> HostChange:
+    """Return the change of a host, or the problem if another machine has its new address or serial number."""
+    try:
+        if written is not None:
+            rules.check_unique(*written)
+    except Refused as exc:
+        return HostChange(hostname=result.hostname, is_new=result.is_new, problem=str(exc))
+    return result
 
 
 def definition_of(db: Db, host: Host) -> Values:
@@ -235,14 +250,3 @@ def differences(before: Values, after: Values) -> Iterator[FieldChange]:
     for name in dict.fromkeys([*before, *after]):
         if before.get(name) != after.get(name):
             yield FieldChange(name, before.get(name), after.get(name))
-
-
-def _claim(db: Db, wanted: HostDefinition) -> Claim:
-    """Return what a definition asks for. That of a host which has moved asks for nothing."""
-    host = hosts.declared_as(db, wanted.mac, wanted.hostname)
-    name = wanted.hostname or (host.hostname if host is not None else str(wanted.mac))
-    if host is not None and host.mac != wanted.mac:
-        return Claim(name, None, False, None)
-    is_declared = wanted.options.address is not None or bool(wanted.options.dhcp)
-    address = wanted.options.address if is_declared or host is not None else wanted.learned.address
-    return Claim(name, address, is_declared, wanted.serial)

@@ -4,16 +4,16 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping
 from functools import cached_property
 
-from attrs import Factory, frozen
+from attrs import frozen
 
 from provd.baremetal.installer.plan import check_options
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
-from provd.domain.baremetal.identity import HostIdentity, Identity
+from provd.domain.baremetal.identity import Identity
 from provd.domain.cluster.recognition import recognize
 from provd.domain.errors import Invalid
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests
-from provd.domain.hosts import Host, IPAddress, Mac, StaticAddress
+from provd.domain.hosts import Host, IPAddress, Mac
 from provd.domain.provisioning.install_plan import check_address
 from provd.domain.versions import version_of
 from provd.provisioning.preflight.address_conflicts import recorded_conflicts
@@ -29,17 +29,6 @@ class Taken(Invalid):
     """The name or MAC address is that of another machine."""
 
 
-@frozen
-class Claim:
-    """What a host gets in this transaction."""
-
-    name: str
-    address: StaticAddress | None
-    replaces_address: bool
-    """Whether its stored static address becomes free."""
-    serial: Identity | None
-
-
 @frozen(slots=False)
 class HostCheck:
     """Compares hosts with the stored hosts, nodes and guests, which it reads once. It asks no machine."""
@@ -47,8 +36,8 @@ class HostCheck:
     db: Db
     config: Config
     server_types: ServerTypes
-    claims: Mapping[Mac, Claim] = Factory(dict)
-    """Those of all hosts in a file, so that their order does not matter."""
+    checks_unique: bool = True
+    """False: the caller runs `check_unique` when all hosts of a file are written, so their order is free."""
     guests: InfrastructureGuests | None = None
     """Default: the stored ones."""
 
@@ -60,29 +49,14 @@ class HostCheck:
     def _users(self) -> Mapping[IPAddress | str, Mapping[Mac, str]]:
         """The names of the hosts, by their MAC address, for each IP address and each label of a machine."""
         users = defaultdict[IPAddress | str, dict[Mac, str]](dict)
-
-        def add(mac: Mac, name: str, address: StaticAddress | None, machine: Identity | None) -> None:
-            if address is not None:
-                users[address.cidr.ip][mac] = name
-            for label in machine.labels if machine is not None else ():
-                users[label][mac] = name
-
         machines = identities.everyone(self.db)
         for host in hosts.everyone(self.db):
-            claim = self.claims.get(host.mac)
-            identity = machines.get(host.id, HostIdentity())
-            address = None if claim and claim.replaces_address else host.options.address
-            is_replaced = claim and claim.serial and not identity.is_confirmed_as(claim.serial)
-            add(
-                host.mac,
-                host.hostname,
-                address,
-                identity.known if identity.confirmed and not is_replaced else None,
-            )
-            for ip in filter(None, (host.ip, *(host.options.links or ()))):
-                users[ip][host.mac] = host.hostname
-        for mac, claim in self.claims.items():
-            add(mac, claim.name, claim.address, claim.serial)
+            static = host.options.address.cidr.ip if host.options.address is not None else None
+            identity = machines.get(host.id)
+            labels = identity.known.labels if identity and identity.confirmed and identity.known else ()
+            for value in (host.ip, static, *(host.options.links or ()), *labels):
+                if value is not None:
+                    users[value][host.mac] = host.hostname
         return users
 
     def _other_users(self, value: IPAddress | str, own: Collection[Mac]) -> Iterator[str]:
@@ -111,17 +85,23 @@ class HostCheck:
 
     def check_identity(self, new: Host, old: Host | None = None, serial: Identity | None = None) -> None:
         """The part of `check` for the name, the MAC address, the serial number and the address."""
-        own = {host.mac for host in (new, old) if host is not None}
         if old is None or (new.hostname, new.mac) != (old.hostname, old.mac):
             self._check_name_and_mac(new, old)
+        address = new.options.address
+        if address is not None and (old is None or address != old.options.address):
+            check_address(address, was_node=new.layout is not None)
+        if self.checks_unique:
+            self.check_unique(new, old, new_serial(self.db, old, serial))
+
+    def check_unique(self, new: Host, old: Host | None, serial: Identity | None) -> None:
+        """Raise `Invalid` if another machine has the host's new static address, or this new serial number."""
+        own = {host.mac for host in (new, old) if host is not None}
         if serial is not None:
-            self._check_serial(new, own, serial)
+            self._check_serial(own, serial)
         address = new.options.address
         before = old.options.address if old is not None else None
-        if address is not None and address != before:
-            check_address(address, was_node=new.layout is not None)
-            ip = address.cidr.ip
-            if (before is None or before.cidr.ip != ip) and (owner := next(self._owners(ip, new, own), "")):
+        if address is not None and (before is None or before.cidr.ip != address.cidr.ip):
+            for owner in self._owners(ip := address.cidr.ip, new, own):
                 raise Invalid(f"{ip} is the address of {owner}: choose another one", "address.cidr")
 
     def _check_name_and_mac(self, new: Host, old: Host | None) -> None:
@@ -163,10 +143,7 @@ class HostCheck:
                 f"{namesake.machine.links[0].mac}, and run `provd host replace {name}`",
             )
 
-    def _check_serial(self, host: Host, own: Collection[Mac], serial: Identity) -> None:
-        """Raise `Invalid` if the serial number or UUID is new to the host, and that of another one."""
-        if identities.get(self.db, host.id).is_confirmed_as(serial):
-            return
+    def _check_serial(self, own: Collection[Mac], serial: Identity) -> None:
         for owner in (owner for label in serial.labels for owner in self._other_users(label, own)):
             same = "" if serial.uuid else ". If both machines have this number, enter the UUID"
             label = serial.uuid or serial.serials[0]
@@ -188,6 +165,11 @@ class HostCheck:
         yield from self._other_users(ip, own)
         conflicts = recorded_conflicts(ip, own, self._guests, self.config.server.public_url)
         yield from (conflict.who for conflict in conflicts if conflict.is_certain)
+
+
+def new_serial(db: Db, host: Host | None, serial: Identity | None) -> Identity | None:
+    """Return the serial number or UUID, or None if it is already confirmed for the stored host."""
+    return None if host and serial and identities.get(db, host.id).is_confirmed_as(serial) else serial
 
 
 def name_taken(name: str, advice: str = "") -> Taken:

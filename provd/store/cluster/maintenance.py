@@ -52,10 +52,11 @@ def may_be_off(db: Db) -> frozenset[str]:
 def warning_at_start(db: Db, hostname: str) -> str:
     """Return why provd has advised against switching the node off in its last maintenance, or else ""."""
     row = db.execute(
-        """SELECT level, message FROM activity WHERE event = ? AND operation_id =
-                  (SELECT max(id) FROM operations WHERE hostname = ? AND kind = ?)
+        """SELECT level, message FROM activity WHERE event = ?1 AND operation_id =
+                  (SELECT iif(kind = ?3, id, NULL) FROM operations
+                    WHERE hostname = ?2 AND kind IN (?3, ?4) ORDER BY id DESC LIMIT 1)
             ORDER BY id DESC LIMIT 1""",
-        (Event.MAINTENANCE_DRAINED, hostname, Kind.MAINTENANCE),
+        (Event.MAINTENANCE_DRAINED, hostname, Kind.MAINTENANCE, Kind.MOVE),
     ).fetchone()
     return str(row["message"]) if row is not None and row["level"] == Level.WARNING else ""
 

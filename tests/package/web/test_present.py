@@ -82,7 +82,7 @@ async def test_a_guest_is_only_back_if_no_migration_can_be_newer_than_the_list(
                     end(change, begun, Outcome.CANCELLED)
 
         await parts.app_state.change(write)
-        await parts.store.write(lambda db: follow_guests(db, guests_of(3), seen_at))
+        await parts.app_state.change(lambda change: follow_guests(change, guests_of(3), seen_at))
         assert bool(parts.store.read(lambda db: guests_away.of(db, 1))) is is_kept
 
 

@@ -3,11 +3,9 @@
 import re
 
 import pytest
-import trio
 
 from deploy.lab.cluster.guests import ha
 from deploy.lab.cluster.state import Guest
-from provd.monitoring.health import watch
 from scenarios.cluster.clusters import cluster_with
 from scenarios.recovery.dead_nodes import share
 from scenarios.recovery.faulty_programs import faulty
@@ -54,7 +52,6 @@ async def test_the_end_of_a_maintenance_names_the_guest_that_was_deleted(tmp_pat
         assert "warnings" not in await result_of(world, "POST", "maintenance")
         with world.cluster.edit() as state:
             del state.guests[1]
-        await trio.sleep(3 * watch.EVERY)  # provd lists the guests meanwhile.
         result = await result_of(world, "DELETE", "maintenance")
         assert re.search("no longer has them: (VM|guest) 101", result)
         assert "100" not in result

@@ -177,7 +177,14 @@ async def test_of_two_nodes_in_maintenance_neither_may_be_shut_down(tmp_path):
         both = (HOST, "/hosts/2")
         await follow(
             world,
-            [Change("both", nothing, each(both, ["would have no quorum"]), each(both, ["You can shut"]))],
+            [
+                Change(
+                    "both",
+                    nothing,
+                    each(both, ["without it and pve., which is also in maintenance"]),
+                    each(both, ["You can shut"]),
+                )
+            ],
         )
         await world.until_over(await world.call("DELETE", "/api/hosts/1/maintenance", expect=202))
         await follow(
@@ -194,18 +201,17 @@ async def test_unfinished_steps_and_an_outage_follow_the_cluster(tmp_path):
         changes = [
             Change("two guests are away", nothing, {HOST: [f"Unfinished steps .*{WEB} on .*{MAIL} on"]}),
             Change("one moves on", guest(100, node=other), each(places, [f"{WEB} on {other}"])),
-            Change("one is back", guest(101, node="pve3"), {UNFINISHED: [WEB]}, {UNFINISHED: ["101"]}),
+            Change(
+                "one is deleted",
+                guest(101),
+                {UNFINISHED: [WEB], HOST: ["101.* will not return"]},
+                {UNFINISHED: ["101"]},
+            ),
             Change(
                 "the last one is back",
                 guest(100, node="pve3"),
                 {UNFINISHED: ["No step is unfinished"]},
                 {HOST: ["Unfinished steps"], STATUS: ["unfinished steps"]},
-            ),
-            Change(
-                "one is deleted",
-                guest(101),
-                {HOST: [WEB]},
-                seconds=2 * monitor.AGAIN + guest_list.CURRENT_FOR.total_seconds(),
             ),
             Change(
                 "the node dies",

@@ -147,3 +147,10 @@ async def test_the_name_of_a_dead_node_leads_to_its_old_card(parts):
     body = {"mac": "52:54:00:00:00:09", "server_type": "compute", "hostname": "pve4"}
     [old] = re.findall(r"old MAC address (\S+),", (await post(parts, "", body, 409))["detail"])
     await post(parts, "", body | {"mac": old}, 201)
+
+
+async def test_two_registered_hosts_cannot_learn_one_address(parts):
+    plain = [{"mac": f"52:54:00:00:00:1{n}", "server_type": "compute"} for n in (1, 2)]
+    await post(parts, "/apply", {"hosts": plain})
+    copied = [host | {"learned": {"address": address(21)}} for host in plain]
+    assert "192.0.2.21 is the address of" in (await post(parts, "/apply", {"hosts": copied}, 409))["detail"]
