@@ -96,16 +96,17 @@ def _unanimous(values: Collection[str]) -> str:
 def _other_repository(name: str, own: str, shared: str, chosen: Repositories | None) -> Difference:
     has = f"the repository {own}" if own else "no repository of Proxmox VE"
     message = f"{name} has {has}, but the other nodes have {shared}."
-    if own == chosen:
-        advice = "Its profile says so. For equal versions, give all nodes the same repository."
-        return Difference("repositories", message, advice, advice)
     if TEST_REPOSITORY in (own, shared):  # A profile neither adds nor removes it.
         where = "that in Proxmox VE: select the node, then Updates → Repositories."
         return Difference(
             "repositories", message, f"After the installation, change {where}", f"Change {where}"
         )
     key = " and its `subscription_key`" if shared == Repositories.ENTERPRISE else ""
-    return _in_profile("repositories", name, message, f"`repositories: {shared}`{key}")
+    found = _in_profile("repositories", name, message, f"`repositories: {shared}`{key}")
+    if own != chosen:
+        return found
+    first = f"Its profile chooses {own}. If that is intended, switch the other nodes too. If not:"
+    return evolve(found, advice=f"{first} {found.advice}", later=f"{first} {found.later}")
 
 
 def _other_timezone(name: str, own: str, shared: str) -> Difference:

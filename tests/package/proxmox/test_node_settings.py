@@ -108,8 +108,9 @@ async def test_the_management_network_is_named_as_guests_name_it(row, network):
     assert found.management == network
 
 
-def test_a_repository_that_the_profile_names_is_not_advised_against():
+def test_a_repository_that_the_profile_names_is_advised_for_the_others_first():
     others = OtherNodes(settings={"pve1": NodeSettings(repository="enterprise")})
     own = NodeSettings(repository="no-subscription")
     [difference] = others.differences("pve2", own, Repositories.NO_SUBSCRIPTION)
-    assert "enterprise" not in difference.advice + difference.later
+    for advice in (difference.advice, difference.later):
+        assert advice.startswith("Its profile chooses no-subscription. If that is intended, switch the other")

@@ -63,8 +63,10 @@ def config_in(folder: Path, auth: str = "off") -> Path:
     return folder / "provisioning.yaml"
 
 
-async def register(parts: Parts, name: str, number: int = 1, server_type: str = "compute") -> Host:
-    mac = Mac.parse(f"52:54:00:00:00:{number:02x}")
+async def register(
+    parts: Parts, name: str, number: int = 1, server_type: str = "compute", card: str = ""
+) -> Host:
+    mac = Mac.parse(card or f"52:54:00:00:00:{number:02x}")
     return await parts.provisioning.registry.register(
         HostDefinition(mac=mac, server_type=server_type, hostname=name), "a test"
     )
@@ -77,10 +79,15 @@ def end(change: Change, operation: Operation, outcome: Outcome, reason: Reason =
 
 
 async def host_in(
-    parts: Parts, state: State, name: str = "pve1", number: int = 1, server_type: str = "compute"
+    parts: Parts,
+    state: State,
+    name: str = "pve1",
+    number: int = 1,
+    server_type: str = "compute",
+    card: str = "",
 ) -> Host:
     """A host in `state`, with a rebuild that does not run."""
-    host = await register(parts, name, number, server_type)
+    host = await register(parts, name, number, server_type, card)
     if state is State.REGISTERED:
         return host
 

@@ -4,6 +4,7 @@ from contextlib import asynccontextmanager
 
 import pytest
 
+from deploy.lab.cluster.api.api_node import default_mac
 from deploy.lab.cluster.state import Guest
 from deploy.lab.homelab import CLUSTER_IP
 from deploy.lab.machine.packages import KERNEL, offer_updates
@@ -28,7 +29,7 @@ async def connected(directory, size):
         async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
             for number, node in enumerate(world.nodes.values(), 1):
                 offer_updates(node.root, KERNEL)
-                await host_in(parts, State.READY, node.name, number, "nuc")
+                await host_in(parts, State.READY, node.name, number, "nuc", default_mac(number))
             await parts.proxmox.connection.survey()
             yield parts
 

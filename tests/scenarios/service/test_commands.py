@@ -148,7 +148,7 @@ async def test_hosts_are_defined_in_a_file(world: World) -> None:
     ]
     impossible = await apply(definition.replace("nuc", "tower"), "--yes")
     assert impossible.status == 3
-    assert "server type 'tower' not found" in impossible.err
+    assert "no server type 'tower'" in impossible.err
 
     assert (await run("export", str(file), "--yes")).status == 0
     exported = file.read_text()
