@@ -18,7 +18,7 @@ from provd.store.cluster import maintenance
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import LeftoverView, Time, rfc3339
 
-UNSEEN = "provd cannot list the guests now, so they may have moved since."
+UNSEEN = "provd has not listed the guests lately, so they may have moved since."
 
 
 class LeftoverList(TypedDict):

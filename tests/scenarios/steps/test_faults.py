@@ -11,6 +11,7 @@ import pytest
 
 from provd.domain.operations import Kind
 from provd.operation_registry import KINDS
+from provd.web.operations.unfinished_steps import UNSEEN
 from scenarios.steps.faults import CAUSE, install
 from scenarios.steps.predictions import Prediction
 from scenarios.steps.promises import check_promises
@@ -126,6 +127,7 @@ async def check_result(scenario, step, fault):
     unsaid = [
         message
         for message in left.values()
-        if message not in operation["evidence"] and operation["cause"] not in message
+        if message.removesuffix(f" {UNSEEN}") not in operation["evidence"]
+        and operation["cause"] not in message
     ]
     assert step in left if committed else not unsaid
