@@ -100,7 +100,12 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         case Quorum.LAST_NODE if stop_request.restores_cluster and facts.is_only_node:
             message = f"{name} is the only node. provd saves /etc/pve, and restores it."
             return ok("quorum", message)
-        case Quorum.LAST_NODE if stop_request.purpose in (Purpose.RESTART, Purpose.MAINTENANCE):
+        case Quorum.LAST_NODE if stop_request.purpose is Purpose.MAINTENANCE:
+            message = f"{name} is the only node, so it needs no maintenance mode."
+            return impossible(
+                "only node", message, advice="Shut it down in Proxmox VE, which stops its guests."
+            )
+        case Quorum.LAST_NODE if stop_request.purpose is Purpose.RESTART:
             return ok("quorum", f"{name} is the only node.")
         case Quorum.VOTE_EXPECTED if _goes_without_quorum(stop_request, facts):
             if facts.others_away:

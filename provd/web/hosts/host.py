@@ -189,8 +189,9 @@ def plan_of(parts: Parts, host: Host) -> InstallPlan | NoPlan:
 
 
 def is_foreign_node(parts: Parts, host: Host) -> bool:
-    """Whether the host seems to be a running cluster node that provd has not installed."""
-    return host.state is State.REGISTERED and parts.monitoring.cluster_monitor.has_online(host.hostname)
+    """Whether the host seems to be a cluster node that provd has not installed."""
+    cluster = parts.monitoring.cluster_monitor.cluster
+    return host.state is State.REGISTERED and cluster is not None and cluster.node(host.hostname) is not None
 
 
 def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> dict[str, object]:

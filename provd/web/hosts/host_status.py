@@ -29,7 +29,7 @@ class StatusFacts:
     lacks_password: bool = False
     """Whether its operation needs the cluster's root password."""
     is_foreign_node: bool = False
-    """Whether it is a running cluster node that provd has not installed."""
+    """Whether it is a cluster node that provd has not installed."""
     has_joined: bool = False
     """Whether it has failed after its latest system had joined the cluster."""
     way_back: WayBack | None = None

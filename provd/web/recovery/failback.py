@@ -98,7 +98,8 @@ def return_card(parts: Parts, host: Host) -> dict[str, object]:
         return f"is {'already ' if nodes[vmid].lower() == host.hostname else ''}on {nodes[vmid]}"
 
     names = listed([f"{guest.label} {place(vmid)}" for vmid, guest in guests.items()])
-    return {"guests": len(guests), "names": names, "volumes": len(unused_volumes)}
+    checked_at = rfc3339(listing.at) if listing else None
+    return {"guests": len(guests), "names": names, "checked_at": checked_at, "volumes": len(unused_volumes)}
 
 
 async def plan_failback(parts: Parts, host: Host, vmids: Sequence[int] | None = None) -> ReturnView:

@@ -259,3 +259,14 @@ async def test_a_node_that_has_left_a_larger_cluster_is_not_taken_for_all_of_it(
     [advice] = (check["advice"] for check in cluster["checks"] if check["name"] == "cluster")
     await follow(world, *re.search("`provd (.*?)`", advice)[1].replace("NAME", "pve2").split())
     assert (await world.call("POST", "/api/cluster"))["standalone"]
+
+
+async def test_a_maintenance_is_refused_before_it_begins(standalone):
+    world, _, host = standalone
+    with world.cluster.edit() as state:
+        state.guests.clear()
+    await world.call("POST", "/api/cluster")
+    refused = await world.call("POST", f"/api/hosts/{host['id']}/maintenance", {}, expect=409)
+    assert "pve2 is the only node" in refused["detail"]
+    assert 'id="why-not-maintenance"' in (await world.client.get(f"/hosts/{host['id']}")).text
+    assert world.rows("SELECT id FROM operations") == []

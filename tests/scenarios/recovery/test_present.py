@@ -10,6 +10,8 @@ from attrs import Factory, frozen
 
 from deploy.lab.cluster.state import Guest
 from deploy.lab.cluster.storage import contents
+from deploy.lab.machine.packages import TOOLS, offer_updates
+from deploy.lab.machine.root_directory import write_file
 from package.web.page_lab import Page
 from provd.cluster import monitor
 from provd.domain.errors import ClusterFailed
@@ -190,6 +192,67 @@ async def test_of_two_nodes_in_maintenance_neither_may_be_shut_down(tmp_path):
         await follow(
             world, [Change("one", nothing, {"/hosts/2": ["When the maintenance began, provd warned"]})]
         )
+
+
+async def test_the_card_of_a_move_follows_its_node(tmp_path):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], _):
+        moved = await world.until_over(await world.call("POST", "/api/hosts/1/move", {}, expect=202))
+        assert moved["outcome"] == "done"
+        back = "Go back to the old disk"
+        changes = [
+            Change(
+                "it is off",
+                nothing,
+                {HOST: ["Ready for its new disk"]},
+                {HOST: [back, "run again", "Press Install"]},
+            ),
+            Change(
+                "it starts from its old disk",
+                lambda world: world.power_on_node(machine),
+                {HOST: [back, "It has run again since"]},
+            ),
+        ]
+        await follow(world, changes)
+        ended = await world.call("DELETE", "/api/hosts/1/maintenance", expect=202)
+        assert (await world.until_over(ended))["outcome"] == "done"
+
+
+async def test_the_other_cards_follow_the_cluster_or_keep_their_time(tmp_path):
+    """provd reads packages, files and backups only now and then, so their cards must not look newer."""
+    cards = {
+        "/updates": ["Checked"],
+        "/recovery": ["Checked"],
+        HOST: ["found unchanged", "<dt>Checked</dt><dd>"],
+    }
+
+    async def times():
+        pages = {path: (await world.client.get(path)).text for path in cards}
+        return [
+            re.search(rf'{words} ?<time [^>]*datetime="([^"]+)"', pages[path])[1]
+            for path in cards
+            for words in cards[path]
+        ]
+
+    async def change_everything(world):
+        offer_updates(machine.root, TOOLS)
+        write_file(machine.root / "etc/own.conf", "new")
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=103, node="pve3", name="new"))
+        await world.node_down("pve2")
+
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], _):
+        await with_guests(world)
+        for path in ("hosts/1/snapshots", "cluster/updates", "recovery/check"):
+            await world.call("POST", f"/api/{path}", {})
+        await nothing(world)
+        before = await times()
+        says = {
+            "/cluster": [r"pve2 .{0,40}[Oo]ffline"],
+            "/": ["2 of 3 nodes online"],
+            "/recovery": ["pve3 is out of date"],
+        }
+        await follow(world, [Change("much changes", change_everything, says)])
+        assert await times() == before
 
 
 async def test_unfinished_steps_and_an_outage_follow_the_cluster(tmp_path):

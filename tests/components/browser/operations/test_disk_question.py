@@ -26,6 +26,7 @@ def test_the_selected_disk_is_erased_and_the_next_dialog_sends_it(lab, page):
 
     open_page(page, f"/hosts/{host['id']}")
     page.locator("#open-rebuild").click()
+    page.get_by_role("dialog").get_by_label("cannot read the system of nuc1").check()
     page.get_by_role("dialog").get_by_label("To erase, type nuc1").fill("nuc1")
     with page.expect_request("**/rebuild") as sent:
         page.locator("#rebuild-go").click()

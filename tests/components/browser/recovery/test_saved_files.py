@@ -2,6 +2,7 @@
 
 from playwright.sync_api import expect
 
+from deploy.lab.cluster.api.api_node import default_mac
 from package.web.page_lab import host_in
 from provd.admin.settings.layers import load_file
 from provd.domain.lifecycle import State
@@ -14,7 +15,9 @@ from support.saved_files import add_examples
 def test_files_are_browsed_downloaded_compared_and_deleted(tmp_path, visit, screenshots):
     async def save(configuration):
         async with open_parts(load_file(configuration, {}), {}) as parts:
-            await add_examples(parts, await host_in(parts, State.READY, server_type="nuc"))
+            await add_examples(
+                parts, await host_in(parts, State.READY, server_type="nuc", card=default_mac(1))
+            )
 
     with open_homelab(tmp_path / "lab") as lab:
         lab.do(save, lab.world.lab.configuration)

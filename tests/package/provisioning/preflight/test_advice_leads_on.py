@@ -123,6 +123,7 @@ STEPS = {
     r"`provd host move pve3`": lambda lab, _: lab.is_up("pve3") and OWNER,
     r"`(--back-up-guests)`. provd also saves": lambda lab, _: len(lab.cluster.nodes) == 1 and OWNER,
     r"`provd recovery check pve3`": lambda _lab, _: False,  # It only informs.
+    r"Shut it down in Proxmox VE, which stops": lambda lab, _: len(lab.cluster.nodes) == 1 and OWNER,
     r"Rebuild it instead": lambda lab, _: evolve(lab, purpose=Purpose.REBUILD),
     r"is dead, replace it|replace a dead one|Replace a node that is dead": replace,
     r"`pvecm delnode NAME`": lambda lab, _: lab.dead and written(lab) and OWNER,

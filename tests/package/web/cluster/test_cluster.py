@@ -295,4 +295,4 @@ async def test_a_paused_operation_shows_whether_its_host_is_online(tmp_path: Pat
         await lab.parts.operations.pause("the database is old")
         assert "online in the cluster" not in await lab.page("/")
         await lab.document("POST", json={})
-        assert (await lab.page("/")).count("It is online in the cluster now.") == 1
+        assert (await lab.page("/")).count("it was online in the cluster.") == 1

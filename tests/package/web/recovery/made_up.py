@@ -5,6 +5,7 @@ from ipaddress import ip_address, ip_interface
 
 from attrs import evolve
 
+from deploy.lab.cluster.api.api_node import default_mac
 from package.web.page_lab import register
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import ZFS, Content
@@ -163,5 +164,5 @@ def cluster(results):
 
 async def store(parts, results, server_type="compute"):
     for number, result in enumerate(results, start=1):
-        await register(parts, result.node, number, server_type)
+        await register(parts, result.node, number, server_type, default_mac(number))
     await parts.store.write(lambda db: forecast.replace_all(db, results))
