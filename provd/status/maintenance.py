@@ -45,7 +45,7 @@ def shutdown_check(parts: Parts, name: str, reports: Mapping[str, NodeReport]) -
     absent = {name, *(reports.keys() - online)}
     others = parts.store.read(maintenance.may_be_off) - absent
     spare_votes = cluster.with_back(online).spare_votes
-    if spare_votes(absent) < 0:
+    if len(cluster.nodes) > 1 and spare_votes(absent) < 0:
         message = f"Do not shut {name} down: the cluster would have no quorum."
         return warning("quorum", message, advice=CHECK_CLUSTER.in_words)
     if others and spare_votes(absent | others) < 0:

@@ -1,7 +1,7 @@
 // The page Add to cluster: waits for the inspection, then installs what it has shown.
 
 import { Problem, post } from "../common/api.js";
-import { addressOf, sentence, wireForm } from "../common/forms.js";
+import { addressOf, saveForm, sentence, wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
 import { byId, prose, setText } from "../common/view.js";
 
@@ -160,6 +160,6 @@ wireForm("add-form", async () => {
   const lacksLink = checks.some(({ name, result }) => name === "links" && result !== "warning");
   if (lacksLink && !byId("add-network").hidden && !wanted.network_like) throw new Problem(0, "Tick “Use this network”. Without it, the host cannot join the cluster.");
   if (String(poolDisks) !== seenDisks) throw new Problem(0, "The plan now has the disks of a data pool. Check them, and press Install again.");
-  const operation = await post(`${path}/install`, { ...wanted, pool_disks: poolDisks });
+  const operation = await saveForm("add-form", "POST", `${path}/install`, { ...wanted, pool_disks: poolDisks });
   location.assign(`/ops/${operation.id}`);
 });

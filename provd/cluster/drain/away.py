@@ -48,6 +48,8 @@ def misplaced(
         if (host_id := guests_away.home_of(db, vmid)) is None or operations.active_on(db, host_id):
             continue
         node = nodes.get(vmid)
+        if node is None and operations.active(db):  # A restore moves its configuration aside for a while.
+            continue
         is_home = node is not None and node.lower() == hosts.get(db, host_id).hostname
         if is_home and not away.node:  # Its migration can outlast the operation.
             continue

@@ -18,6 +18,7 @@ from provd.operations.context import Context
 from provd.operations.holds import HoldKind, Holds
 from provd.operations.step import Situation, Step
 from provd.store import unfinished_steps
+from provd.store.cluster import maintenance
 from provd.store.database import Db
 from provd.store.guests import known_guests
 
@@ -120,6 +121,8 @@ async def _end_maintenance_and_wait(context: Context) -> str:
     except ClusterFailed:
         expected = frozenset()  # The next call reports it.
     await _end_maintenance_if_fit(context)
+    for line in context.store.read(lambda db: maintenance.deleted_guests(db, context.host_id)):
+        await context.report(Event.GUEST_STAYS, line, Level.WARNING)
     if not (away := await migration.wait_for_ha(context, expected)):
         return ""
     names = context.store.read(lambda db: known_guests.labels(db, away))

@@ -28,6 +28,7 @@ from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.install_plan import InstallPlan, parse_filesystem, parse_raid
 from provd.domain.provisioning.plan_rows import PlanRowView
 from provd.domain.text.printable import Prose
+from provd.domain.versions import check_version
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.operations.runner import Operations
 from provd.provisioning.add.create_cluster import ClusterCreator, ClusterRequest
@@ -38,7 +39,7 @@ from provd.provisioning.add.install_choices import (
 )
 from provd.provisioning.add.network_proposal import NetworkProposal, propose_network
 from provd.provisioning.add.new_pools import can_confirm, new_pools, pool_warnings
-from provd.provisioning.hosts.host_check import name_taken
+from provd.provisioning.hosts.host_check import host_version, name_taken
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.needs_live_system import LiveImages, without_inspection
@@ -246,7 +247,9 @@ class MachineAdder:
             self.config, self.server_types.of(host), chosen, request.filesystem, request.raid
         )
 
-    async def install(self, host_id: HostId, request: InstallRequest, by: str) -> Operation:
+    async def install(
+        self, host_id: HostId, request: InstallRequest, by: str, if_match: str | None = None
+    ) -> Operation:
         """Confirm the inspected machine, apply the request to the host, and start its installation.
 
         With `new_cluster`, the host creates that cluster. Raises `Refused`, and then the host stays as it
@@ -266,9 +269,12 @@ class MachineAdder:
         if lookup.node(request.hostname) is not None:
             raise name_taken(request.hostname)
         network = (await self.check(host_id, request)).network if request.network_like else None
-        host, identity = await self.app_state.change(
-            lambda change: self._prepare(change, host_id, request, network, by)
-        )
+
+        def prepare(change: Change) -> tuple[Host, HostIdentity]:
+            check_version(if_match, host_version(change.db, hosts.get(change.db, host_id)))
+            return self._prepare(change, host_id, request, network, by)
+
+        host, identity = await self.app_state.change(prepare)
         try:
             if request.new_cluster is None:
                 wanted = RebuildRequest(force=request.force, accept_untested=request.accept_untested)

@@ -61,6 +61,17 @@ def warning_at_start(db: Db, hostname: str) -> str:
     return str(row["message"]) if row is not None and row["level"] == Level.WARNING else ""
 
 
+def deleted_guests(db: Db, host_id: HostId) -> list[str]:
+    """Return the log's lines about the host's guests that were deleted since its last maintenance began."""
+    rows = db.execute(
+        """SELECT message FROM activity WHERE host_id = ?1 AND operation_id IS NULL AND event = ?2 AND id >
+                  (SELECT id FROM activity WHERE host_id = ?1 AND event = ?3 ORDER BY id DESC LIMIT 1)
+            ORDER BY id""",
+        (host_id, Event.GUEST_STAYS, Event.MAINTENANCE_STARTED),
+    )
+    return [row["message"] for row in rows]
+
+
 def ended_since(db: Db, moment: datetime) -> frozenset[str]:
     """Return the nodes whose HA maintenance provd has ended after that moment."""
     rows = db.execute(

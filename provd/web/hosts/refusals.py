@@ -10,6 +10,7 @@ from provd.operations.unfinished import why_no_dismissal
 from provd.parts import Parts
 from provd.provisioning.rebuild.steps.join import has_joined
 from provd.store import unfinished_steps
+from provd.store.cluster import departures
 from provd.store.recovery import move
 
 _ON_RUNNING_NODE = ("update", "restart", "maintenance", "end_maintenance", "move")
@@ -37,7 +38,7 @@ def refused_actions(parts: Parts, host: Host) -> dict[str, str]:
         is_unlisted = not read(lambda db: has_joined(db, host.id))  # The last check can precede its join.
     lacks_quorum = report is not None and not report.reading.quorate
     is_offline = contact is Contact.OFFLINE or (contact is Contact.CUT_OFF and not lacks_quorum)
-    is_only_node = cluster is not None and len(cluster.nodes) == 1
+    is_only_node = cluster is not None and len(cluster.nodes) == 1 and not read(departures.returning)
     is_moved = read(lambda db: move.of(db, host.id)) is not None
     rules = (
         (parts.app_state.authority.refusal, (*_ON_RUNNING_NODE, *_ERASING, *_BOOTING, *_SETTING_UP)),

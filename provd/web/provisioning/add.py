@@ -15,11 +15,12 @@ from provd.domain.provisioning.plan_rows import PlanRowView, plan_rows
 from provd.domain.provisioning.root_system import RootSystem, choices
 from provd.parts import Parts
 from provd.provisioning.add.start import InstallRequest
+from provd.provisioning.hosts.host_check import host_version
 from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view, untested_parts
 from provd.store import activity
 from provd.store.baremetal import inspections
 from provd.web.hosts.hardware import GpuView, gpu_views
-from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.http.endpoints import Accepted, IfMatch, endpoint
 from provd.web.json_views import OperationView, operation_view
 from provd.web.provisioning.system_disks import InspectedDiskView, inspected_disk_view
 from provd.web.rendering import Pages
@@ -142,6 +143,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         body: InstallRequest,
         *,
         dry_run: Annotated[bool, "Only show the plan and the warnings."] = False,
+        if_match: IfMatch = None,
     ) -> Accepted[OperationView] | InstallCheckView:
         """Confirm the inspected machine, erase the selected disks, and install it."""
         if dry_run:
@@ -155,7 +157,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
                 "untested": untested_parts(checked.checks),
                 "network": {"like": network.node, "message": network.message} if network else None,
             }
-        return accepted(await parts.provisioning.machine_adder.install(host_id, body, g.actor))
+        return accepted(await parts.provisioning.machine_adder.install(host_id, body, g.actor, if_match))
 
     @routes.get("/hosts/<id:host_id>/add")
     async def show_page(host_id: HostId) -> Response:
@@ -167,6 +169,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         current = parts.store.read(lambda db: inspections.current(db, host_id))
         return page.draw(
             host=host,
+            version=parts.store.read(lambda db: host_version(db, host)),
             operation=current[0] if current else None,
             inspection=inspection_view(parts, host, *current) if current else None,
             troubles=parts.store.read(lambda db: activity.warnings_and_errors(db, current[0].id, 3))

@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from support.browser.homelab import open_homelab
 from support.browser.pages import choose, open_page
 from support.daemon.bad_hosts import BAD_VALUES, FREE_MAC, inspect_among_others
+from support.daemon.new_machine import inspect
 
 CHANGED = "changed elsewhere in the meantime"
 TYPE = {"display_name": "Mini", "boot_disk": "system disk", "hostname_prefix": "mini"}
@@ -64,6 +65,21 @@ def test_a_bad_value_gets_one_verdict(tmp_path, visit, browser_errors, screensho
         open_page(page, f"/hosts/{host['id']}/add")
         refuses("#add-form", [bad for bad in BAD_VALUES if bad.fits_install])
         assert lab.call("GET", "/api/hosts/export") == before
+
+
+def test_an_installation_overwrites_no_newer_edit(lab, page, browser_errors):
+    browser_errors.announce("status of 412")
+    host = lab.do(inspect, lab.world, machine := lab.machine(4))
+    open_page(page, f"/hosts/{host['id']}/add")
+    lab.call("POST", f"/api/hosts/{host['id']}/edit", {"hostname": "other"})
+    form = page.locator("#add-form")
+    press(form, "Install")
+    expect(form).to_contain_text(CHANGED)
+    assert machine.wipes() == 0
+    page.reload()
+    expect(form.get_by_label("Name", exact=True)).to_have_value("other")
+    press(form, "Install")
+    page.wait_for_url("**/ops/*")
 
 
 def test_the_dialogs_of_a_host_drop_and_overwrite_nothing(lab, page, browser_errors):

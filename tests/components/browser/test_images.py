@@ -24,6 +24,8 @@ def test_an_iso_is_uploaded(lab: Homelab, page: Page, tmp_path: Path) -> None:
         expect(image).to_contain_text("9.2")
         image.get_by_role("button", name="Verify").click()
         expect(page.locator("[data-job]").filter(has_text="verified")).to_be_visible()
+        page.locator("[data-job]").filter(has_text="verified").get_by_role("button", name="Dismiss").click()
+        expect(page.locator("[data-job]").filter(has_text="verified")).to_have_count(0)
         image.get_by_role("button", name="Remove…").click()
         dialog.get_by_role("button", name="Remove").click()
         expect(page.locator("#empty")).to_be_visible()
@@ -40,3 +42,4 @@ def test_an_iso_is_downloaded(lab: Homelab, page: Page) -> None:
         dialog.get_by_label("Make it the default").check()
         dialog.get_by_role("button", name="Download").click()
         expect(page.locator("[data-image='proxmox-ve_9.1-1']")).to_contain_text("default")
+        assert page.locator(".wide:has(#images)").evaluate("(it) => it.scrollWidth <= it.clientWidth")

@@ -3,9 +3,11 @@
 import re
 
 import pytest
+import trio
 
 from deploy.lab.cluster.guests import ha
 from deploy.lab.cluster.state import Guest
+from provd.monitoring.health import watch
 from scenarios.cluster.clusters import cluster_with
 from scenarios.recovery.dead_nodes import share
 from scenarios.recovery.faulty_programs import faulty
@@ -46,14 +48,16 @@ async def test_a_maintenance_names_the_stopped_guest_that_no_node_has_taken(tmp_
         assert "VM 100" not in result
 
 
-async def test_the_end_of_a_maintenance_names_the_guest_that_was_deleted(tmp_path):
+@pytest.mark.parametrize("polls", [0, 3])
+async def test_the_end_of_a_maintenance_names_the_guest_that_was_deleted(tmp_path, polls):
     async with cluster_with(tmp_path, 3, nodes=2) as (world, _, _):
         add_machines(world, 100, 101)
         assert "warnings" not in await result_of(world, "POST", "maintenance")
         with world.cluster.edit() as state:
             del state.guests[1]
+        await trio.sleep(polls * watch.EVERY)
         result = await result_of(world, "DELETE", "maintenance")
-        assert re.search("no longer has them: (VM|guest) 101", result)
+        assert re.search(r"no longer has them: (VM|guest) 101|101[^<]* will not return", result)
         assert "100" not in result
 
 

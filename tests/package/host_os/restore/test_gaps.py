@@ -2,8 +2,12 @@
 
 import pytest
 
+from provd.domain.cluster.config_backup import NodeFacts
 from provd.domain.errors import ProfileFailed
+from provd.host_os.config_backup.browse.diff_versions import changes
 from provd.host_os.config_backup.read.collect import read_settings
+from provd.host_os.config_backup.saved_system import SystemFiles
+from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore.apt.packages import installed
 from provd.host_os.restore.mounts import mounted
 
@@ -49,3 +53,13 @@ async def test_odd_names_of_packaged_files_stay_intact(old):
     assert {kept, changed} & set(found.lines("provd/packaged")) == {kept}
     assert found.read(changed) == "default\nown\n"
     assert found.lines("provd/deleted") == [deleted]
+
+
+async def test_the_words_of_the_boot_loader_are_no_changed_kernel_arguments(old):
+    system = await read_settings(old.run)
+
+    def booted_with(words):
+        return SystemFiles({**system.files, "provd/cmdline": Entry.of(words)}), NodeFacts()
+
+    before = booted_with("vmlinuz initrd=initrd.magic ro nomodeset")
+    assert changes(*before, *booted_with("ro")) == ["removed kernel arguments: nomodeset"]
