@@ -157,7 +157,9 @@ async def test_the_advised_commands_allow_its_erasure(unconnected):
 async def test_maintenance_and_schedule_speak_of_guests_and_not_of_quorum(tmp_path):
     async with cluster_of(tmp_path, 2) as (world, _, [host]):
         plan = await world.call("POST", f"/api/hosts/{host['id']}/maintenance?dry_run=true", {})
-        assert [check["result"] for check in plan["checks"] if check["name"] == "quorum"] == ["ok"]
+        refusals = {check["name"]: check for check in plan["checks"] if check["result"] != "ok"}
+        assert "quorum" not in refusals
+        assert "Shut it down in Proxmox VE" in refusals["only node"]["advice"]
 
         line = "cluster schedule set every sunday --between 02:00-05:00 --restart-guests"
         saved = await provd(*line.split(), config=world.lab.configuration)
