@@ -68,7 +68,7 @@ def apply(client: Client, file: IO[bytes], dry_run: bool, yes: bool, output: str
     # Also without changes, provd has to know what the file declares.
     client.post("/api/hosts/apply", hosts, plan=plan["plan"])
     if plan["changes"]:
-        click.echo("Done. To install a host with its new settings: provd host rebuild NAME", err=True)
+        click.echo("\n".join(["Done.", *plan.get("next_steps", ())]), err=True)
 
 
 def print_plan(plan: views.PlanView, file: str) -> None:

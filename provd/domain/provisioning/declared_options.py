@@ -63,6 +63,18 @@ def differences(before: HostOptions, after: HostOptions) -> dict[str, Any]:
     return {name: new.get(name) for name in old | new if old.get(name) != new.get(name)}
 
 
+def changes_in_file(host: Host, options: HostOptions) -> dict[str, Any]:
+    """Return what a hosts file with these `options` changes. An address or disks that it leaves out stay.
+
+    The owner may have chosen them elsewhere. Such disks also keep their file system, unless the file has one.
+    """
+    kept = {"address", "disks"}
+    if host.declared.disks and not options.disks and options.filesystem is None:
+        kept.update(_SYSTEM)
+    changes = differences(host.declared, options)
+    return {name: value for name, value in changes.items() if value is not None or name not in kept}
+
+
 def declare(host: Host, changes: Settings) -> Host:
     """Return the host after its owner has set these settings, and has left out those that are None.
 
@@ -101,10 +113,10 @@ def split(host: Host) -> tuple[HostOptions, HostOptions]:
     )
 
 
-def replaced(host: Host) -> list[str]:
-    """Return the names of the declared settings that an operation has replaced since."""
+def replaced(host: Host, options: HostOptions) -> list[str]:
+    """Return the names of the declared settings among `options` that an operation has replaced since."""
     changed = differences(host.declared, host.options)
-    return [name for name in settings_of(host.declared) if name in changed]
+    return [name for name in settings_of(options) if name in changed]
 
 
 def with_learned(host: Host, learned: HostOptions) -> Host:

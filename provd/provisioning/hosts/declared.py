@@ -15,6 +15,7 @@ from provd.config.server_types import ServerTypes
 from provd.domain.baremetal.identity import Identity, best_label
 from provd.domain.errors import Conflict, Problem, Refused
 from provd.domain.hosts import Host, HostOptions
+from provd.domain.lifecycle import State
 from provd.domain.provisioning.declared_options import replaced, split, unheeded
 from provd.domain.text.wording import listed
 from provd.provisioning.hosts.allocator import Allocator
@@ -30,6 +31,12 @@ from provd.store.host_options import options_to_json
 Values = Mapping[str, object]
 Written = tuple[Host, Host | None, Identity | None]
 """A host as it is now, as it was, and its new serial number."""
+
+_OF_INSTALLATION = frozenset(
+    {"server_type", "product", "cluster", "links", "nodeid", "address", "dhcp", "disks", "filesystem", "raid"}
+    | {"timezone", "keyboard", "country", "mailto", "domain"}
+)
+"""The settings that only an installation puts on a machine."""
 
 
 @frozen(kw_only=True)
@@ -72,6 +79,7 @@ class HostsPlan:
     """Registered hosts without a definition. They also stay as they are."""
     notes: Sequence[str] = ()
     """Where a host differs from what its definition suggests, and stays so."""
+    next_steps: Sequence[str] = ()
 
     @property
     def id(self) -> str:
@@ -153,6 +161,7 @@ class DeclaredHosts:
             changes=[host for host in changes if host.fields or host.problem],
             unlisted=unlisted,
             notes=[note for host in changes for note in host.notes],
+            next_steps=list(_next_steps(change.db, changes)),
         )
 
     def _write_one(
@@ -180,11 +189,7 @@ class DeclaredHosts:
             name = host.hostname if host is not None else wanted.hostname or str(wanted.mac)
             return HostChange(hostname=name, is_new=host is None, problem=str(exc)), None
         fields = list(differences(before, flatten(_described(change.db, after, options=after.options))))
-        notes += [
-            f"{after.hostname} keeps the option `{name}` that an operation has given it in place of the "
-            "file's. An export shows it. For the file's value, apply the file once without that option."
-            for name in replaced(after)
-        ]
+        notes += [_replaced_note(after, name) for name in replaced(after, wanted.options)]
         if ignored := unheeded(after, without_passwords(wanted.learned)):
             notes.append(
                 f"{after.hostname} does not have the {listed(ignored)} under `learned` in the file. To set a "
@@ -192,14 +197,51 @@ class DeclaredHosts:
             )
         if host is not None:
             notes += type_notes(self.server_types, host, after)
-            named, learned = host.options.disks, split(after)[1].disks
-            if named and learned and named != learned:
-                notes.append(
-                    f"The file names no disks for {host.hostname}, so a rebuild erases {listed(learned)} "
-                    f"again, instead of {listed(named)}. To avoid that, write `disks` under `options`."
-                )
         result = HostChange(hostname=after.hostname, is_new=host is None, fields=fields, notes=notes)
         return result, (after, host, serial)
+
+
+def _replaced_note(host: Host, option: str) -> str:
+    """Return the note about an option of the file that an operation has replaced."""
+    advice = "apply the file once without that option"
+    if option in ("address", "disks"):
+        advice = f"set it with `provd host edit {host.hostname}`"
+    return (
+        f"{host.hostname} keeps the option `{option}` that an operation has given it in place of the file's. "
+        f"An export shows it. For the file's value, {advice}."
+    )
+
+
+def _next_steps(db: Db, changes: Sequence[HostChange]) -> Iterator[str]:
+    """Yield a sentence for each way in which these changes get onto the machines, with the hosts."""
+    states = {host.hostname: host.state for host in hosts.everyone(db)}
+    new = []
+    with_profile = []
+    later = []
+    for host in changes:
+        if host.problem or not host.fields:
+            continue
+        names = {field.name.partition(".")[2].partition(".")[0] or field.name for field in host.fields}
+        if states[host.hostname] is State.REGISTERED:
+            new.append(host.hostname)
+            continue
+        if names & {"profile", "server_type"}:
+            with_profile.append(host.hostname)
+        if names & _OF_INSTALLATION:
+            later.append(host.hostname)
+    if new:
+        yield f"To install {listed(new)}: provd host install {_argument(new)}"
+    if with_profile:
+        yield (
+            f"To apply the profile to {listed(with_profile)}: "
+            f"provd host apply-profile {_argument(with_profile)}"
+        )
+    if later:
+        yield f"The settings of the installer apply at the next installation of {listed(later)}."
+
+
+def _argument(hostnames: Sequence[str]) -> str:
+    return hostnames[0] if len(hostnames) == 1 else "NAME"
 
 
 def _if_unique(result: HostChange, written: Written | None, rules: HostCheck) -> HostChange:

@@ -162,9 +162,12 @@ def _edited(host: Host, wanted: HostEdit) -> Host:
         raise Invalid("choose either DHCP or a static address", "address")
     if wanted.dhcp or wanted.address is not None:
         host = declare(host, {"address": wanted.address or DHCP})
-    if wanted.disks is not None:
-        host = declare(host, {"disks": wanted.disks or None})
-        host = host if wanted.disks else without_system(host)
+    if wanted.disks:
+        host = declare(host, {"disks": wanted.disks})
+    elif wanted.disks is not None:
+        # A RAID cannot do without its disks.
+        dropped = ("disks", "filesystem", "raid") if len(host.declared.disks or ()) > 1 else ("disks",)
+        host = without_system(declare(host, dict.fromkeys(dropped)))
     return evolve(host, hostname=wanted.hostname or host.hostname, mac=wanted.mac or host.mac)
 
 

@@ -16,6 +16,7 @@ from provd.domain.errors import Conflict, Duplicate
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, parse_hostname, parse_reason
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.domain.provisioning.declared_options import (
+    changes_in_file,
     declare,
     differences,
     options_of,
@@ -166,15 +167,16 @@ class HostRegistry:
     ) -> Host:
         """Update a registered host to match its definition, and return it.
 
-        Only what differs from its last definition is changed. Without a `serial` or `protected`, the host
-        keeps its own. Raises `Conflict` for what cannot change, and `Invalid` for a wrong value.
+        Only what differs from its last definition is changed. Without `serial`, `protected`, `address` or
+        `disks`, the host keeps its own. Raises `Conflict` for what cannot change, and `Invalid` for a wrong
+        value.
         """
         if wanted.hostname not in (None, host.hostname):
             raise Conflict(
                 f"{host.mac} is {host.hostname}, and hosts cannot be renamed this way: correct the name in "
                 f"the file, or run `provd host edit {host.hostname} --name {wanted.hostname}`"
             )
-        new = declare(host, differences(host.declared, without_passwords(wanted.options)))
+        new = declare(host, changes_in_file(host, without_passwords(wanted.options)))
         if operations.last_kind(change.db, host.id) is None:
             learned = without_passwords(wanted.learned)
             server_type = self._server_types.current.get(wanted.server_type)
@@ -330,10 +332,12 @@ class HostRegistry:
                 raise Conflict(
                     f"{holder.noun} {holder.id} of {host.hostname} is in progress: cancel it first"
                 )
+            protection = f". Its protection has ended: {host.protected}" if host.protected else ""
             change.note(
                 NewActivity(
                     event=Event.HOST_REMOVED,
-                    message=f"{host.hostname} ({host.mac}) removed by {by}",
+                    message=f"{host.hostname} ({host.mac}) removed by {by}{protection}",
+                    level=Level.WARNING if protection else Level.INFO,
                     host_id=host_id,
                 )
             )

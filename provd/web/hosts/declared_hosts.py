@@ -45,6 +45,8 @@ class PlanView(TypedDict):
     """Registered hosts that are not in the file. They stay as they are."""
     notes: Sequence[str]
     """Where a host differs from what the file suggests, and stays so."""
+    next_steps: Sequence[str]
+    """How the changes get onto the machines, as sentences."""
 
 
 Inventory = Mapping[str, object]
@@ -77,8 +79,8 @@ def blueprint(parts: Parts) -> Blueprint:
         """Register and change hosts as defined in a file.
 
         A MAC address identifies a host. All changes are made, or none. This never starts a rebuild and never
-        removes a host. Hosts without a `serial` or `protected` in the file keep their own, and all keep
-        what provd has learned, such as their address and system disks, unless the file names others.
+        removes a host. Hosts without `serial`, `protected`, `address` or `disks` in the file keep their own,
+        and all keep what provd has learned, unless the file names other values.
         """
         if dry_run:
             return plan_view(await declared.plan(body.hosts, g.actor))
@@ -110,6 +112,7 @@ def plan_view(plan: HostsPlan) -> PlanView:
         "changes": [_change_view(change) for change in plan.changes],
         "unlisted": plan.unlisted,
         "notes": plan.notes,
+        "next_steps": plan.next_steps,
     }
 
 

@@ -80,6 +80,11 @@ def removal_warnings(parts: Parts, host: Host, *, stays: bool = True) -> list[st
     read = parts.store.read
     name = host.hostname
     sentences = []
+    if host.protected:
+        sentences.append(
+            f"provd forgets that {name} is protected ({host.protected}). If you register or import it again, "
+            f"run `provd host protect {name} REASON`."
+        )
     if saved["snapshots"]:
         sentences.append(
             f"provd deletes its configuration backups after {RETENTION.days} days. A replacement needs them: "

@@ -168,7 +168,8 @@ async def test_an_export_does_not_undo_a_later_move(parts: Parts) -> None:
     await learn(parts, disks=["OLD1"])
     [exported] = await export(parts)
     await learn(parts, disks=["NEW1"])
-    assert await apply(parts, exported) == {"plan": ANY, "changes": [], "unlisted": [], "notes": [ANY]}
+    plan = await apply(parts, exported)
+    assert plan == {"plan": ANY, "changes": [], "unlisted": [], "notes": [ANY], "next_steps": []}
 
     named = BARE | {"options": {"disks": ["NEW1"]}}
     assert (await apply(parts, named))["changes"] == []
@@ -176,6 +177,8 @@ async def test_an_export_does_not_undo_a_later_move(parts: Parts) -> None:
     plan = await apply(parts, named)
     assert plan["changes"] == []
     assert "pve1 keeps the option `disks`" in plan["notes"][0]
+    assert "`provd host edit pve1`" in plan["notes"][0]
+    assert (await apply(parts, BARE))["notes"] == []
     assert await export(parts) == [BARE | {"options": {"disks": ["NEW2"]}}]
     await send(parts, "POST", "/edit", {"disks": ["NEW1"]})
     assert await options(parts) == {"disks": ["NEW1"]}
@@ -210,8 +213,8 @@ async def test_a_file_without_an_address_never_asks_to_move_a_node(parts: Parts,
     if is_seen:
         await parts.store.write(lambda db: hosts.use_address(db, host_id, now()))
     await apply(parts, BARE)
-    assert (await options(parts))["address"] == (OTHER_ADDRESS if is_seen else LEARNED["address"])
-    assert parts.app_state.host(host_id).address_used_at is not None
+    assert (await options(parts))["address"] == OTHER_ADDRESS
+    assert (parts.app_state.host(host_id).address_used_at is not None) is is_seen
 
 
 async def test_an_entry_without_a_name_follows_its_node_to_another_machine(parts: Parts) -> None:
@@ -234,25 +237,22 @@ async def test_an_entry_without_a_name_follows_its_node_to_another_machine(parts
         ({"disks": ["NEW1"], "filesystem": "ext4"}, ("raid",)),
     ],
 )
-async def test_the_owner_beats_provd_until_the_file_is_reverted(
+async def test_the_owner_beats_provd_also_after_the_file_is_reverted(
     parts: Parts, named: dict[str, object], gone: tuple[str, ...]
 ) -> None:
     await apply(parts, BARE)
     await learn(parts, **LEARNED)
     await apply(parts, BARE | {"options": named})
-    assert await options(parts) == {name: LEARNED[name] for name in LEARNED if name not in gone} | named
-    await apply(parts, BARE)
-    assert await options(parts) == LEARNED
-
-
-async def test_only_what_was_installed_outlasts_its_declaration(parts: Parts) -> None:
-    named = BARE | {"options": LEARNED}
-    await apply(parts, named)
-    await apply(parts, BARE)
-    assert await options(parts) == {}
-    await apply(parts, named)
-    await parts.store.write(lambda db: hosts.learn_installed(db, HostId(1)))
+    chosen = {name: LEARNED[name] for name in LEARNED if name not in gone} | named
+    assert await options(parts) == chosen
     assert (await apply(parts, BARE))["changes"] == []
+    assert await options(parts) == chosen
+
+
+async def test_only_an_edit_gives_up_the_disks_with_their_file_system(parts: Parts) -> None:
+    await apply(parts, BARE | {"options": LEARNED})
+    assert (await apply(parts, BARE))["changes"] == []
+    assert await options(parts) == LEARNED
     await send(parts, "POST", "/edit", {"disks": []})
     assert await options(parts) == {"address": LEARNED["address"]}
 
@@ -280,13 +280,37 @@ async def test_an_imported_node_learns_its_mirror_if_it_still_has_it(parts, foun
     assert await options(parts) == (LEARNED if is_taken else {"address": LEARNED["address"]})
 
 
-async def test_the_plan_says_that_a_file_without_disks_returns_to_the_learned_one(parts):
-    await apply(parts, BARE | {"learned": {"disks": ["OLD1"]}})
+@pytest.mark.parametrize("learned", [{}, {"disks": ["OLD1"]}])
+async def test_an_unchanged_file_keeps_the_disk_that_an_edit_has_chosen(parts, learned):
+    await apply(parts, BARE | {"learned": learned})
     await send(parts, "POST", "/edit", {"disks": ["NEW1"]})
-    [note] = (await apply(parts, BARE, query="dry_run=true"))["notes"]
-    assert "a rebuild erases OLD1 again, instead of NEW1" in note
-    followed = await apply(parts, BARE | {"options": {"disks": ["NEW1"]}})
-    assert (followed["notes"], await options(parts)) == ([], {"disks": ["NEW1"]})
+    plan = await apply(parts, BARE)
+    assert (plan["changes"], plan["notes"], await options(parts)) == ([], [], {"disks": ["NEW1"]})
+
+
+@pytest.mark.parametrize(
+    ("changed", "expected"),
+    [
+        ({"profile": {"variables": {"RACK": "a"}}}, "provd host apply-profile pve1"),
+        ({"timezone": "UTC"}, "at the next installation of pve1."),
+        ({"discovery": "off"}, ""),
+    ],
+)
+async def test_the_next_step_fits_the_change(parts, changed, expected):
+    assert (await apply(parts, BARE))["next_steps"] == ["To install pve1: provd host install pve1"]
+    await parts.store.write(lambda db: hosts.set_state(db, HostId(1), State.READY, now()))
+    steps = (await apply(parts, BARE | {"options": changed}))["next_steps"]
+    assert [step.endswith(expected) for step in steps] == [True] * bool(expected)
+
+
+async def test_a_removal_says_that_the_protection_ends(parts):
+    await apply(parts, FULL)
+    [warning] = (await send(parts, "POST", "/removal-check", {"keep": True}))["forgets"]
+    assert "pve1 is protected (has the only copy of the photos)" in warning
+    await parts.provisioning.registry.remove(HostId(1), "anna")
+    [newest] = (await (await get(parts, "/api/activity?limit=1")).get_json())["activity"]
+    assert newest["level"] == "warning"
+    assert "Its protection has ended" in newest["message"]
 
 
 async def test_dhcp_and_an_address_exclude_each_other(parts: Parts) -> None:
