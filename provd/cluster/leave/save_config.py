@@ -4,7 +4,10 @@ import trio
 from attrs import evolve
 
 from provd.cluster.ceph.steps import START_CEPH, STOP_CEPH
+from provd.cluster.drain.steps import MOVE_GUESTS, START_MAINTENANCE
+from provd.cluster.final_backup.back_up import BACK_UP_GUESTS
 from provd.cluster.join.weighted_votes import RESTORE_VOTES, own_votes
+from provd.cluster.leave.archive_files import require_room
 from provd.cluster.leave.leave import ClusterLeave
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.config_backup import ClusterEntry, ConfigBackup, NodeFacts
@@ -23,6 +26,9 @@ from provd.store.host_os import config_backup
 
 CEPH_NEEDS_SETTINGS = "Without them, provd cannot bring its Ceph services back."
 CLEAN_WITHOUT_SETTINGS = "To rebuild it without its settings and mounts, choose a clean system."
+
+_OF_GUESTS = ("guests", "guest-volumes", "storages")
+"""The facts that shrink when guests leave or shut down. Their lines say what these need at their return."""
 
 
 def begin_config_backup(change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
@@ -64,17 +70,42 @@ def choose_restore(
 
 
 async def _take(context: Context) -> str:
-    """Save the node's configuration files, and pin the backup that its new system gets. Return a summary.
+    """Save the node's configuration while it has its guests, and check that its other files fit the archive.
+
+    If the node dies while its guests leave, this backup is restored.
+    """
+    own = _own_backup(context)
+    settings = await context.services[SystemReader].settings(context, own) or await _read(context, own)
+    if settings is None:
+        return "without its files"
+    result = await _save(context, own, settings)
+    await require_room(context, settings)
+    return result
+
+
+async def _take_again(context: Context) -> str:
+    """Replace the operation's configuration backup, because the guests can take hours to leave."""
+    own = _own_backup(context)
+    earlier = await context.services[SystemReader].settings(context, own)
+    settings = await _read(context, own)
+    if settings is None:
+        return "without its files" if earlier is None else "it keeps the earlier backup"
+    return await _save(context, own, settings.with_lines_of(earlier, _OF_GUESTS) if earlier else settings)
+
+
+def _own_backup(context: Context) -> ConfigBackup:
+    own = context.store.read(lambda db: config_backup.taken_by(db, context.operation.id))
+    assert own is not None, "it is begun when the operation starts"
+    return own
+
+
+async def _save(context: Context, own: ConfigBackup, settings: SystemFiles) -> str:
+    """Store the node's configuration in `own`, and pin the backup that its new system gets. Return a summary.
 
     A half-restored system keeps its earlier pinned backup. If the node has Ceph, the steps for that are
     added.
     """
     old_system = context.services[SystemReader]
-    own = context.store.read(lambda db: config_backup.taken_by(db, context.operation.id))
-    assert own is not None, "it is begun when the operation starts"
-    settings = await old_system.settings(context, own) or await _read(context, own)
-    if settings is None:
-        return "without its files"
     pinned = context.config_backup or own
     source = pinned if await _is_usable(context, pinned) else own
     # Ceph services that were added since the pinned backup must come back, too.
@@ -160,4 +191,13 @@ SAVE_CONFIG = Step(
     do=_take,
     when=lambda situation: situation.is_node,
     undo=Undo(_unpin, 5, is_harmless=True),
+)
+SAVE_CONFIG_AGAIN = Step(
+    name="snapshot_again",
+    title="Back up its configuration again",
+    do=_take_again,
+    when=lambda situation: (
+        situation.is_node
+        and any(step.when(situation) for step in (START_MAINTENANCE, MOVE_GUESTS, BACK_UP_GUESTS))
+    ),
 )

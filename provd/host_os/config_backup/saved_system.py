@@ -1,7 +1,7 @@
 """What provd has read from a system: its files, and in the directory `provd` the output of some programs."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 
 from attrs import field, frozen
@@ -41,6 +41,15 @@ class SystemFiles:
         """Return the sizes by path that provd/`fact` lists, as null-terminated records `SIZE PATH`."""
         rows = (row.lstrip(" ").partition(" ") for row in self.read(f"provd/{fact}").split("\0"))
         return {path: int(size) for size, _, path in rows if _NUMBER.fullmatch(size)}
+
+    def with_lines_of(self, other: "SystemFiles", facts: Iterable[str]) -> "SystemFiles":
+        """Return this system with the lines added that only the `other` one has in these facts."""
+        entries = dict(self.entries)
+        for path in (f"provd/{fact}" for fact in facts):
+            own = self.read(path).splitlines()
+            if added := [line for line in other.read(path).splitlines() if line not in own]:
+                entries[path] = Entry.of("".join(f"{line}\n" for line in (*own, *added)))
+        return SystemFiles(entries)
 
     @cached_property
     def files(self) -> Files:

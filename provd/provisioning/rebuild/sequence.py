@@ -46,11 +46,12 @@ def in_state(state: State, *taken: Step) -> Phase:
 
 SAVE_AND_DRAIN = (
     save_config.SAVE_CONFIG,
-    archive_files.ARCHIVE,
     back_up.TAKE_FROM_HA,
     guests.START_MAINTENANCE,
     guests.MOVE_GUESTS,
     back_up.BACK_UP_GUESTS,
+    save_config.SAVE_CONFIG_AGAIN,
+    archive_files.ARCHIVE,
     replication.SUSPEND_REPLICATION,
 )
 
