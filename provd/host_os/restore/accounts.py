@@ -28,9 +28,8 @@ def root_shell(system: SystemFiles) -> str:
 
 
 def root_hash(system: SystemFiles) -> str:
-    """Return the hash of root's password, or an empty text. A locked account has none."""
-    password = _table(system, SHADOW).get("root", ["", ""])[1]
-    return password if password.startswith("$") else ""
+    """Return the hash of root's password, or an empty text. It includes the mark of a locked account."""
+    return _table(system, SHADOW).get("root", ["", ""])[1]
 
 
 def with_root_password(old: SystemFiles, shadow: Iterable[str]) -> str:
