@@ -83,6 +83,8 @@ _CACHE = DiskItem(
 )
 _REPLICA = DiskItem("replicas, which replication sends again", Coverage.LOST, is_usual=True)
 _UNUSED = DiskItem("disks that none of its guests uses", Coverage.LOST)
+_CLOUD_INIT = DiskItem("cloud-init drives that none of its guests uses", Coverage.LOST, is_renewable=True)
+_UPLOAD = DiskItem("unfinished uploads to Proxmox VE", Coverage.LOST, is_renewable=True)
 
 # The first match counts. The keys of the cluster open all nodes, so provd keeps no copy.
 _PLACES: Sequence[tuple[str, DiskItem]] = (
@@ -120,6 +122,8 @@ _PLACES: Sequence[tuple[str, DiskItem]] = (
 _COMPILED = [(re.compile(pattern, re.VERBOSE | re.DOTALL), item) for pattern, item in _PLACES]
 _INSTALLER_DATASETS = re.compile(r"[^/]+(/(ROOT(/pve-1)?|data|var-lib-vz))?")
 _VOLUME = re.compile(r"(?:vm|base|subvol|basevol)-(\d+)-[^/.@]+")
+_CLOUD_INIT_NAME = re.compile(r".*/vm-\d+-cloudinit(\.(qcow2|raw|vmdk)|/disk\.raw)?")
+_UPLOAD_NAME = re.compile(r"var/tmp/pveupload-[0-9a-f]{32}")
 
 
 def files(plan: RestorePlan, release: str) -> Mapping[str, DiskItem]:
@@ -222,7 +226,9 @@ def _classify_file(
     if found.kind is FileKind.SPECIAL or is_built_link(path, found):
         return _CACHE
     if found.kind is not FileKind.EMPTY_DIRECTORY and (stored := _classify_storage_file(plan, path)):
-        return stored
+        return _as_litter(stored, path, found.size)
+    if found.kind is FileKind.FILE and _UPLOAD_NAME.fullmatch(path):
+        return _UPLOAD
     if path.startswith(("tmp/", "var/tmp/")) and found.size >= LARGE:
         return DiskItem(DATA, Coverage.ARCHIVE)
     place = _place(path)
@@ -298,6 +304,13 @@ def _classify_volume(plan: RestorePlan, place: str, name: str) -> DiskItem | Non
     return _REPLICA if volume[1] in plan.old.names("replicas") else _UNUSED
 
 
+def _as_litter(item: DiskItem, name: str, size: int) -> DiskItem:
+    """Return `item`, unless it is an unused cloud-init drive. Proxmox VE gives those 4 MiB, and writes them
+    anew at each start.
+    """
+    return _CLOUD_INIT if item == _UNUSED and _CLOUD_INIT_NAME.fullmatch(name) and 0 < size < LARGE else item
+
+
 def _covered(plan: RestorePlan) -> Iterator[tuple[str, DiskItem]]:
     """Yield the archive path and item for the data that mounts hide.
 
@@ -341,6 +354,7 @@ def volumes(plan: RestorePlan) -> Iterator[tuple[str, DiskItem]]:
             item = own
         else:
             item = _classify_volume(plan, name.rpartition("/")[0], name) or other
+            item = _as_litter(item, name, _number(used) + _number(in_snapshots)) if kind == "volume" else item
         is_counted_as_files = is_mounted == "yes" and item in (own, other)
         yield name, evolve(item, size=0 if is_counted_as_files else _number(used))
         if _number(in_snapshots) and item in (own, other):
@@ -349,6 +363,7 @@ def volumes(plan: RestorePlan) -> Iterator[tuple[str, DiskItem]]:
         if devices.is_erased(f"/dev/{group}/{name}"):
             is_own = group == "pve" and name in ("root", "swap", "data")
             item = _classify_volume(plan, group, name) or DiskItem("logical volumes", Coverage.LOST)
+            item = _as_litter(item, f"{group}/{name}", _number(size))
             yield f"{group}/{name}", own if is_own else evolve(item, size=_number(size))
 
 
