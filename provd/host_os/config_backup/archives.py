@@ -31,6 +31,7 @@ from provd.store import hosts
 from provd.store.database import Store, now
 from provd.store.host_os import archives, content, removed_hosts
 from provd.store.host_os.content import ChunkReader, Writer
+from provd.store.reserve import free_reserve
 from provd.system.keys import Seal
 from provd.system.ssh.ssh_client import Completed, OutputStream, Session
 
@@ -158,10 +159,20 @@ class Archives:
         await self.delete(*expired)
 
     async def delete(self, *unwanted: Archive) -> None:
-        """Delete these archives, and free the space that no archive uses. Raises `StoreError`."""
+        """Delete these archives, and free the space that no archive uses. Raises `StoreError`.
+
+        On a full disk, it begins with the space that provd keeps in reserve.
+        """
         if not self.path.exists():
             return
         async with self._writing:
+            if unwanted and self._is_disk_full():
+                free_reserve(self.path.parent)
+                if self._is_disk_full():
+                    raise StoreError(
+                        f"nothing was deleted, because that needs {wording.size(content.SWEEP_ROOM)} of free "
+                        f"space. Free that much, or delete all archives with `rm {self.path}`"
+                    )
             with archives.open_archives(self.path) as store:
                 for archive in store.read(archives.everything):
                     # The tree is random, while the ID repeats if the file is deleted meanwhile.
@@ -173,8 +184,20 @@ class Archives:
         """Return all archives, newest first. Raises `StoreError`."""
         if not self.path.exists():
             return []
-        with archives.open_archives(self.path) as store:
-            return store.read(archives.everything)
+        try:
+            with archives.open_archives(self.path) as store:
+                return store.read(archives.everything)
+        except StoreError:
+            if not self._is_disk_full() or (found := archives.read_unopened(self.path)) is None:
+                raise
+            return found
+
+    def _is_disk_full(self) -> bool:
+        """Whether the disk lacks even the space that a deletion needs."""
+        try:
+            return disk_usage(self.path.parent).free < content.SWEEP_ROOM
+        except OSError:
+            return False
 
     def _free_bytes(self) -> int:
         """Return the free bytes on the disk of the archives, minus `RESERVE`, or 0 if they cannot be read."""

@@ -84,13 +84,18 @@ def _open(path: Path) -> Store:
         raise explain(path, exc, "cannot be opened") or exc from exc
 
 
-def has_any(path: Path) -> bool:
-    """Whether the file has an archive. It writes nothing, so it also works on a full disk."""
+def read_unopened(path: Path) -> list[Archive] | None:
+    """Return all archives without writing anything, so also on a full disk. None if that fails."""
     try:
         with closing(sqlite3.connect(f"{path.absolute().as_uri()}?mode=ro&immutable=1", uri=True)) as db:
-            return db.execute("SELECT 1 FROM archives").fetchone() is not None
+            db.row_factory = sqlite3.Row
+            return everything(db)
     except sqlite3.Error:
-        return False
+        return None
+
+
+def has_any(path: Path) -> bool:
+    return bool(read_unopened(path))
 
 
 def add(

@@ -9,15 +9,18 @@ import sqlite3
 import threading
 import weakref
 import zlib
-from collections.abc import Callable, Collection, Sequence
+from collections import deque
+from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import partial
 from hashlib import blake2b
+from itertools import islice
 from pathlib import Path
+from shutil import disk_usage
 from typing import TypeVar
 
 import trio
 
-from provd.domain.errors import ContentDamaged, OtherSealingKey, StoreError
+from provd.domain.errors import ContentDamaged, OtherSealingKey, StoreError, StoreUnavailable
 from provd.store.database import Db, Store, explain
 from provd.system.keys import Seal
 
@@ -27,6 +30,10 @@ ID_BYTES = 16
 BATCH_BYTES = 4 << 20
 BATCH_CHUNKS = 1000
 """The limits for one transaction, so that other writes do not wait long."""
+ROW_BYTES = 32 << 10
+"""How much the deletion of a row adds to the log at most, apart from its content."""
+SWEEP_ROOM = 3 << 19
+"""The free bytes that `sweep` needs for its smallest transaction, which deletes one large chunk."""
 
 
 def key_id(seal: Seal) -> str:
@@ -198,22 +205,58 @@ class Writer:
 
 
 async def sweep(store: Store, seal: Seal, owned_trees: Callable[[Db], Collection[int]]) -> None:
-    """Delete all trees except `owned_trees`, and then the chunks that no tree has."""
+    """Delete all trees except `owned_trees`, and then the chunks that no tree has.
+
+    SQLite logs a deletion before it frees anything, so each transaction is sized to the free disk space. On a
+    nearly full disk, they begin small and grow.
+    """
     trees = {row["id"] for row in store.read(lambda db: db.execute("SELECT id FROM trees").fetchall())}
     for tree in trees.difference(store.read(owned_trees)):
+        while await _write_within_room(store, partial(_release_chunks, tree)):
+            pass
         await store.write(partial(_delete, "trees", [tree]))
     reader = ChunkReader(store.path, seal)
-    while unused := await trio.to_thread.run_sync(reader.unused_chunks):
-        batch = []
-        batch_bytes = 0
-        for chunk_id, size in unused:
-            batch.append(chunk_id)
-            batch_bytes += size
-            if batch_bytes >= BATCH_BYTES or len(batch) >= BATCH_CHUNKS:
-                await store.write(partial(_delete, "chunks", batch))
-                batch = []
-                batch_bytes = 0
-        await store.write(partial(_delete, "chunks", batch), deletes_secrets=True)
+    while unused := deque(await trio.to_thread.run_sync(reader.unused_chunks)):
+        while unused:
+            for _ in range(await _write_within_room(store, partial(_delete_first_chunks, unused))):
+                unused.popleft()
+        await store.write(lambda _: None, deletes_secrets=True)
+
+
+async def _write_within_room(store: Store, work: Callable[[int, Db], int]) -> int:
+    """Run `work` with the number of bytes that it may log, and return its result."""
+    try:
+        room = disk_usage(store.path.parent).free // 2
+    except OSError as exc:
+        raise StoreUnavailable(f"cannot read the free space beside {store.path}: {exc.strerror}") from exc
+    # Only emptying the log gives space back.
+    return await store.write(partial(work, room), deletes_secrets=room < BATCH_CHUNKS * ROW_BYTES)
+
+
+def _rows_within(room: int) -> int:
+    return max(1, min(BATCH_CHUNKS, room // ROW_BYTES))
+
+
+def _release_chunks(tree: int, room: int, db: Db) -> int:
+    """Take some chunks out of a tree, and return how many."""
+    return db.execute(
+        """DELETE FROM tree_chunks WHERE tree_id = ?1
+              AND chunk_id IN (SELECT chunk_id FROM tree_chunks WHERE tree_id = ?1 LIMIT ?2)""",
+        (tree, _rows_within(room)),
+    ).rowcount
+
+
+def _delete_first_chunks(unused: Iterable[sqlite3.Row], room: int, db: Db) -> int:
+    """Delete at least the first of these chunks, each given with its size, and return how many."""
+    batch: list[bytes] = []
+    total = 0
+    for chunk_id, size in islice(unused, _rows_within(room // 2)):
+        total += size
+        if batch and total > min(BATCH_BYTES, room // 2):
+            break
+        batch.append(chunk_id)
+    _delete("chunks", batch, db)
+    return len(batch)
 
 
 def _delete(table: str, ids: Sequence[object], db: Db) -> None:

@@ -2,6 +2,7 @@
 
 import os
 import random
+import shutil
 import socket
 import subprocess
 from datetime import timedelta
@@ -9,6 +10,7 @@ from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
 import pytest
+import trio
 from attrs import evolve
 
 from package.system.ssh.ssh_server import sshd as sshd
@@ -24,10 +26,11 @@ from provd.host_os.config_backup.storage.cleanup import confirmed_time
 from provd.host_os.config_backup.storage.spool import CHUNK
 from provd.host_os.restore.coverage import Selection
 from provd.proxmox.ssh.shell import shell
-from provd.store import operations
+from provd.store import operations, reserve
 from provd.store.database import now, open_store
-from provd.store.host_os import removed_hosts
+from provd.store.host_os import content, removed_hosts
 from provd.system.ssh.paramiko_session import ParamikoSession
+from support.disk_trouble import small_disk
 
 LARGE = random.Random(1).randbytes(9 * CHUNK)
 EMPTY = CHUNK // 4
@@ -45,9 +48,9 @@ class ClusterNode:
         self.prefix = f"{root}/"[1:]
         self.reports = []
 
-    def put(self, name, content):
+    def put(self, name, data):
         (self.root / name).parent.mkdir(parents=True, exist_ok=True)
-        (self.root / name).write_bytes(content)
+        (self.root / name).write_bytes(data)
 
     async def report(self, event, message, level):
         self.reports.append(message)
@@ -325,3 +328,37 @@ async def test_another_database_or_a_lost_file_confuses_nothing(cluster_node, tm
     archives.path.unlink()
     assert cluster_node.stored() == []
     assert (await cluster_node.take("a")).files == 1
+
+
+@pytest.mark.skipif(not can_mount(), reason="needs root to mount a small disk")
+@pytest.mark.parametrize(("free", "reserved"), [(2 << 20, 0), (0, reserve.RESERVED), (0, 0)])
+async def test_a_deletion_frees_its_space_on_a_full_disk(cluster_node, tmp_path, free, reserved):
+    """Without any space, the archive stays, and the advice works."""
+    with small_disk(tmp_path / "disk", 96 << 20) as disk:
+        archives = cluster_node.archives = evolve(cluster_node.archives, path=disk.path / "archives.db")
+        cluster_node.put("first/large", LARGE)
+        for number in range(3000):
+            cluster_node.put(f"first/{number}", str(number).encode())
+        first = await cluster_node.take("first/")
+        cluster_node.put("second", kept := random.Random(2).randbytes(9 * CHUNK))
+        cluster_node.operation = evolve(cluster_node.operation, id=99)
+        second = await cluster_node.take("second")
+        (disk.path / reserve.FILE).write_bytes(bytes(reserved))
+        (spare := disk.path / "spare").write_bytes(bytes(free or content.SWEEP_ROOM))
+
+        def listed():
+            return [archive for archive, _ in archives.with_owners(cluster_node.parts.store)]
+
+        with disk.full():
+            assert listed() == [second, first]
+            if not (free or reserved):
+                with pytest.raises(StoreError, match="nothing was deleted"):
+                    await archives.delete(first)
+                assert listed() == [second, first]
+            if not reserved:
+                spare.unlink()
+            await archives.delete(first)
+            assert shutil.disk_usage(disk.path).free >= free + len(LARGE)
+            assert listed() == [second]
+            read = await trio.to_thread.run_sync(lambda: [one.content for _, one in archives.entries(second)])
+            assert read == [kept]
