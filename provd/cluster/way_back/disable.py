@@ -60,10 +60,15 @@ async def hold_guests(context: Context) -> None:
     await _note_disabled(context, System.parse(await _unless_enabled(context, context.ask, "hold")))
 
 
+def _has_booted(context: Context) -> bool:
+    """Whether the machine has followed the offer of the installer. Anybody can have reset it."""
+    return context.host.state is not State.PXE_READY
+
+
 async def must_reboot(context: Context) -> bool:
     """Whether the machine has yet to follow a reboot of this operation. provd can stop right before it."""
     record = own_record(context)
-    if context.host.state is not State.PXE_READY:
+    if _has_booted(context):
         return False
     if record is None or record.rebooted_at is None or record.rebooted_at < context.operation.started_at:
         return True
@@ -79,7 +84,10 @@ async def reboot(context: Context) -> None:
     Raises `CannotInstall` if the system is in use again.
     """
     record = own_record(context)
-    boot_id = (await _read_unused(context)).boot_id if record is not None else ""
+    system = await _read_unused(context) if record is not None else None
+    if _has_booted(context):
+        return
+    boot_id = system.boot_id if system is not None else ""
     await context.services[NetworkStart].select_network_boot(context.host)
     if record is not None:
         await update(context, boot_id=boot_id, rebooted_at=now(), watched_at=now())
@@ -89,6 +97,8 @@ async def reboot(context: Context) -> None:
             context, context.ask, "reboot", command, rebooted_at=record and record.rebooted_at
         )
     except ClusterFailed as exc:
+        if _has_booted(context):
+            return
         message = f"provd could not reboot {context.node} ({exc}). Do that by hand, and choose PXE boot"
         await context.report(Event.HOST_POWER_OFF_NEEDED, message, Level.WARNING)
     else:
@@ -122,8 +132,11 @@ async def _disable_and_reboot(context: Context) -> str:
     return "postponed until it is offline"
 
 
-async def _read_unused(context: Context) -> System:
-    """Read the old system. Raises `CannotInstall` if somebody has enabled it again, or that is unknown."""
+async def _read_unused(context: Context) -> System | None:
+    """Read the old system, or return None if the machine has booted the installer instead.
+
+    Raises `CannotInstall` if somebody has enabled the system again, or that is unknown.
+    """
     last_attempt = trio.current_time() + ASK_AGAIN_SECONDS
     pauses = Pauses(POLL_SECONDS)
     while True:
@@ -131,6 +144,8 @@ async def _read_unused(context: Context) -> System:
             system = System.parse(await context.ask(old_system.command()))
             break
         except ClusterFailed as exc:
+            if _has_booted(context):
+                return None
             if trio.current_time() > last_attempt:
                 raise CannotInstall(
                     f"provd could not check whether {context.node} is in use again: {exc}",
@@ -200,6 +215,8 @@ async def _disable(context: Context) -> bool:
         await require_guests_off(context)
     elif erased_guests(context):
         await verify_final_backups(context, opens_backups=False)
+    if _has_booted(context):
+        return False
     if record is not None:
         await context.report(Event.REBUILD_WAY_BACK, console_advice_in(cluster, node))
     try:
@@ -212,7 +229,9 @@ async def _disable(context: Context) -> bool:
         return False
     if erased_guests(context):  # Only now can no guest start any more.
         await verify_final_backups(context, opens_backups=False)
-    await _note_disabled(context, await _read_unused(context))
+    if (system := await _read_unused(context)) is None:
+        return False
+    await _note_disabled(context, system)
     return True
 
 
