@@ -1,11 +1,10 @@
 """Removes what provd has stored about a cluster that it no longer manages."""
 
-from provd.cluster.guests import temporary_options
 from provd.cluster.old_volumes.undo_advice import by_hand
 from provd.cluster.undo_advice import commands_by_hand
 from provd.domain.errors import Conflict
 from provd.domain.updates.schedule import RunResult
-from provd.store import hosts, operations
+from provd.store import holds, hosts, operations, unfinished_steps
 from provd.store.admin import accounts
 from provd.store.cluster import (
     created_cluster,
@@ -31,10 +30,10 @@ def require_no_operations(db: Db) -> None:
 
 
 def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
-    """Delete what provd has stored about the cluster: credentials, nodes, rollouts, schedule and forecast.
+    """Delete what provd has stored about the cluster: credentials, nodes, holds, schedule and forecast.
 
-    The machines of its nodes stay known, so that none is erased unchecked. A cluster that the configuration
-    names keeps its accounts and certificates.
+    Show the owner `not_undone` first. The machines of its nodes stay known, so that none is erased
+    unchecked. A cluster that the configuration names keeps its accounts and certificates.
     """
     created_cluster.forget(change.db)
     accounts.follow_cluster(change.db, configured_fingerprint)
@@ -46,7 +45,8 @@ def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
     imported_nodes.replace_all(change.db, ())
     infrastructure_guests.forget(change.db)
     forecast.forget(change.db)
-    temporary_options.forget(change.db)  # The next cluster has other guests with these IDs.
+    for hold in holds.select(change.db):  # The next cluster has other guests with these IDs.
+        unfinished_steps.resolve(change.db, hold.host_id, hold.step)
 
 
 def not_undone(db: Db) -> list[str]:

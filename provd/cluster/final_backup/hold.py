@@ -49,7 +49,14 @@ def _describe(db: Db, held: Holds) -> str:
 
 def _command(db: Db, held: Holds) -> str:
     guests = final_backup.of(db, held.host_id)
-    return start_command(held.node, [str(vmid) for vmid in sorted(guests) if guests[vmid].ran])
+    start = start_command(held.node, [str(vmid) for vmid in sorted(guests) if guests[vmid].ran])
+    return ". ".join(filter(None, (_restore_advice(db, held), start)))
+
+
+def _restore_advice(db: Db, held: Holds) -> str:
+    guests = final_backup.of(db, held.host_id).values()
+    backups = ", ".join(f"{guest.label} from {guest.backup}" for guest in guests if guest.backup)
+    return backups and f"If the system disk of {held.node} was erased, restore {backups}"
 
 
 async def _start_again(context: Context, held: Holds) -> None:
@@ -82,6 +89,7 @@ FINAL_BACKUP = HoldKind(
     name=final_backup.KIND,
     describe=_describe,
     command=_command,
+    command_without_node=_restore_advice,
     release=_start_again,
     step=unfinished_steps.BRING_BACK,
     seconds=70,

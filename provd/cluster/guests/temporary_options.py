@@ -60,10 +60,10 @@ def _options(rows: Iterable[Hold]) -> list[TemporaryOption]:
     return [from_json(hold.original, TemporaryOption) for hold in rows]
 
 
-def forget(db: Db, vmid: int | None = None) -> None:
-    """Forget the temporary options of a guest, or of all."""
+def forget(db: Db, vmid: int) -> None:
+    """Forget the temporary options of a guest."""
     for hold in holds.select(db, kind=OPTION.name):
-        if vmid in (None, _guest_of(hold)):
+        if _guest_of(hold) == vmid:
             unfinished_steps.resolve(db, hold.host_id, hold.step)
 
 

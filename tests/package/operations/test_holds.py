@@ -6,13 +6,15 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from package.web.page_lab import host_in
-from provd.cluster.connect.forget import not_undone
+from provd.cluster.connect.forget import forget_cluster, not_undone
 from provd.cluster.drain.away import put_guest
 from provd.cluster.drain.steps import MAINTENANCE
+from provd.cluster.final_backup import hold as final_backup_hold
 from provd.cluster.guests.temporary_options import OPTION, record
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.errors import ClusterFailed, Conflict, Incomplete, Reason
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
@@ -26,6 +28,7 @@ from provd.recovery.repair.options import RepairOptions
 from provd.recovery.repair.other_holds import RELEASE_HOLDS
 from provd.status import alerts
 from provd.store import holds, hosts, operations, steps, unfinished_steps
+from provd.store.cluster import maintenance
 from provd.store.database import now
 from provd.store.guests import known_guests
 from provd.store.json_columns import to_json
@@ -93,6 +96,21 @@ async def test_alerts_name_it_and_a_removal_or_disconnection_prints_its_command(
     assert STOPPED in parts.store.read(lambda db: alerts._failed(db, context.host)).message
     assert f"{COMMAND}." in removal_warnings(parts, context.host)
     assert parts.store.read(not_undone) == [COMMAND]
+
+
+async def test_no_hold_outlives_its_cluster(parts, context):
+    def hold_more(db):
+        MAINTENANCE.put(db, context.host_id, {"pve1": ""})
+        put_guest(db, context.host_id, 100, "pve2", may_restart=False)
+        guest = BackedUpGuest(vmid=101, kind="qemu", backup="nas:backup/vzdump-qemu-101.vma")
+        final_backup_hold.put(db, context.host_id, guest)
+
+    await parts.store.write(hold_more)
+    assert "restore VM 101 from nas:backup/vzdump-qemu-101.vma" in " ".join(parts.store.read(not_undone))
+    await parts.app_state.change(forget_cluster)
+    assert parts.store.read(holds.select) == []
+    assert not parts.store.read(maintenance.closed_to_guests)
+    assert not parts.store.read(unfinished_steps.hosts)
 
 
 async def test_its_step_can_keep_it(context):
