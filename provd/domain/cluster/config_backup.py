@@ -87,6 +87,10 @@ class NodeFacts:
     """It was taken while another configuration backup was pinned, so it may lack what that one has."""
     half_revived: bool = False
     """The same holds for its configuration of the cluster."""
+    same_files_as: int | None = None
+    """The ID of the first regular backup that has the same files, apart from where the guests are."""
+    compared_with: str = ""
+    """The machine ID of the new system that `missing` describes."""
 
 
 @frozen(kw_only=True)

@@ -21,10 +21,16 @@ from provd.domain.errors import (
 )
 from provd.domain.hosts import Host, HostId
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.browse.diff_versions import changes, lost_essentials, with_machine
+from provd.host_os.config_backup.browse.diff_versions import (
+    changes,
+    has_same_files,
+    lost_essentials,
+    with_machine,
+)
 from provd.host_os.config_backup.etc_pve.save import (
     cluster_changes,
     cluster_part,
+    is_same_but_for_moves,
     own_part,
     read_cluster_files,
     with_cluster_files,
@@ -128,7 +134,7 @@ class DailyConfigBackups:
             await self._note_address(host, system, began)
         else:
             facts = evolve(facts, half_restored=True, half_revived=pinned.facts.revival is not None)
-        before, changed, lost = await self._compare(host_id, system, cluster, facts)
+        before, changed, lost, same_files_as = await self._compare(host_id, system, cluster, facts)
         if not changed:
             read(require_unchanged)
             return ""
@@ -136,7 +142,9 @@ class DailyConfigBackups:
         def write(change: Change) -> None:
             """Record the new backup with its changes and lost files, and prune the old backups."""
             require_unchanged(change.db)
-            new = config_backup.add(change.db, host_id, None, facts, change.at)
+            new = config_backup.add(
+                change.db, host_id, None, evolve(facts, same_files_as=same_files_as), change.at
+            )
             config_backup.set_tree(change.db, new, tree)
             config_backup.set_changes(change.db, new, changed)
             message = f"backed up its configuration: {'; '.join(changed)}"
@@ -222,10 +230,11 @@ class DailyConfigBackups:
 
     async def _compare(
         self, host_id: HostId, system: SystemFiles, cluster: Files, facts: NodeFacts
-    ) -> tuple[ConfigBackup | None, list[str], list[str]]:
+    ) -> tuple[ConfigBackup | None, list[str], list[str], int | None]:
         """Compare a node's current configuration with its newest readable regular configuration backup.
 
-        Returns that backup or None, descriptions of the changes since then, and the lost essential files.
+        Returns that backup or None, descriptions of the changes since then, the lost essential files, and
+        the value for `same_files_as`.
         """
         history = self.app_state.store.read(lambda db: config_backup.history(db, host_id))
         regular = [backup for backup in history if backup.is_regular]
@@ -241,14 +250,19 @@ class DailyConfigBackups:
             before = own_part(stored)
             changed = await trio.to_thread.run_sync(changes, before, last.facts, system, facts)
             changed += cluster_changes(cluster_part(stored), cluster)
+            same = None
+            if is_same_but_for_moves(cluster_part(stored), cluster):
+                is_same = await trio.to_thread.run_sync(has_same_files, before, system)
+                same = (last.facts.same_files_as or last.id) if is_same else None
             if facts.half_restored:  # What it lacks is an unfinished step, and no new loss.
-                return last, unread + changed, []
+                return last, unread + changed, [], same
             if regular[0].facts.half_restored:
                 changed.append("no restoring step is unfinished any more")
             if any(backup.id > last.id and backup.facts.restore is Restore.CLEAN for backup in history):
-                return last, unread + changed, []  # The operator has chosen that loss.
-            return last, unread + changed, await trio.to_thread.run_sync(lost_essentials, before, system)
-        return None, unread or ["for the first time"], []
+                return last, unread + changed, [], same  # The operator has chosen that loss.
+            lost = await trio.to_thread.run_sync(lost_essentials, before, system)
+            return last, unread + changed, lost, same
+        return None, unread or ["for the first time"], [], None
 
 
 async def read_running_node(old_system: SystemReader, host: Host) -> tuple[SystemFiles, Files, NodeFacts]:

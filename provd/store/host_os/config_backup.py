@@ -15,7 +15,7 @@ from provd.store.json_columns import from_json, to_json
 from provd.store.rows import from_row
 
 KEPT = 5
-"""How many backups of a host are kept of each kind: regular, of rebuilds, and without files.
+"""How many backups of a host are kept of each kind: regular, with other files, of rebuilds, and without files.
 
 A pinned one is extra, and so are those of a half-restored system, and the regular ones below.
 """
@@ -75,6 +75,10 @@ def _to_keep(newest_first: Sequence[ConfigBackup]) -> Iterator[ConfigBackup]:
         yield from [backup for backup in newest_first if kind_of(backup) == kind][:KEPT]
     regular = [backup for backup in newest_first if backup.is_regular and not backup.facts.half_restored]
     yield from [backup for backup in regular if backup.held][:HELD]
+    versions: dict[int, ConfigBackup] = {}
+    for backup in regular:  # Each migration makes a backup, which must not push out older files.
+        versions.setdefault(backup.facts.same_files_as or backup.id, backup)
+    yield from list(versions.values())[:KEPT]
     for period, count in (("%G-%V", WEEKS), ("%Y-%m", MONTHS)):
         newest: dict[str, ConfigBackup] = {}
         for backup in regular:

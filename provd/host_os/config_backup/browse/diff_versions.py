@@ -52,6 +52,12 @@ def changes(old: SystemFiles, old_facts: NodeFacts, new: SystemFiles, new_facts:
     return [*lines, *_other_changes(old, old_facts, new, new_facts)]
 
 
+def has_same_files(old: SystemFiles, new: SystemFiles) -> bool:
+    """Whether no file whose changes count is new, changed or gone."""
+    tracked = _tracked_files(old)
+    return tracked == _tracked_files(new) and all(old.files[path] == new.files[path] for path in tracked)
+
+
 def lost_essentials(old: SystemFiles, new: SystemFiles) -> list[str]:
     """Return the paths of the files that `old` has and `new` lacks, although a node may need them."""
     topics = paths.topics(old)

@@ -1,5 +1,6 @@
 """Reads /etc/pve, and keeps it apart from the node's own files inside a configuration backup."""
 
+import re
 from collections.abc import Iterator
 from importlib.resources import files
 
@@ -15,6 +16,9 @@ PVE = "etc/pve/"
 _READ = files(__package__).joinpath("read.sh").read_text()
 _LIST = "cluster-files"
 """The fact that names the files of the cluster's configuration."""
+_GUEST_DIRECTORY = re.compile(r"^nodes/[^/]+/(?=(qemu-server|lxc)/)")
+_FOLLOW_GUESTS = ("replication.cfg", "ha/resources.cfg")
+"""The files that a migration or a maintenance rewrites."""
 
 
 async def read_cluster_files(run: Run) -> Files:
@@ -67,3 +71,12 @@ def cluster_changes(old: Files | None, new: Files) -> Iterator[str]:
         if path not in old or path not in new or old[path].digest != new[path].digest
     ]:
         yield f"changed in the cluster's configuration: {shown(changed)}"
+
+
+def is_same_but_for_moves(old: Files | None, new: Files) -> bool:
+    """Whether two copies of /etc/pve differ at most in where the guests are."""
+    if old is None:
+        return False
+    before, after = ({_GUEST_DIRECTORY.sub("", path) for path in copy} for copy in (old, new))
+    unmoved = (old.keys() & new.keys()).difference(_FOLLOW_GUESTS)
+    return before == after and all(old[path].digest == new[path].digest for path in unmoved)

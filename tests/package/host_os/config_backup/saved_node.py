@@ -27,6 +27,7 @@ class ClusterNode:
         self.parts = parts
         self.host = host
         self.files = {"etc/hosts": "one"}
+        self.cluster_files = {"a.cfg": ""}
         self.error = None
         self.meanwhile = None
         self.backup_files = DailyConfigBackups(
@@ -42,7 +43,7 @@ class ClusterNode:
             raise self.error
         return (
             SystemFiles({path: Entry.of(text) for path, text in self.files.items()}),
-            {"a.cfg": Entry.of("")},
+            {path: Entry.of(text) for path, text in self.cluster_files.items()},
             NodeFacts(),
         )
 

@@ -43,6 +43,20 @@ async def test_only_changes_are_stored_and_the_history_is_bounded(cluster_node):
     )
 
 
+@pytest.mark.parametrize("place", ["files", "cluster_files"])
+async def test_migrations_push_out_no_version_of_the_files(cluster_node, place):
+    getattr(cluster_node, place)["root/notes"] = "deleted soon"
+    await cluster_node.take()
+    [with_file] = cluster_node.history()
+    del getattr(cluster_node, place)["root/notes"]
+    for number in range(3 * config_backup.KEPT):
+        guest = f"nodes/pve{number % 2}/qemu-server/100.conf"
+        cluster_node.cluster_files = {guest: f"disk-{number}", "replication.cfg": str(number)}
+        await cluster_node.take()
+    *newest, oldest = cluster_node.history()
+    assert (len(newest), oldest.id) == (config_backup.KEPT, with_file.id)
+
+
 async def test_a_new_hold_and_a_new_directory_with_data_are_changes(cluster_node):
     cluster_node.files["provd/stock"] = "f 1 1 - opt/app/a\0f 1 1 - var/log/a\0"
     await cluster_node.take()
