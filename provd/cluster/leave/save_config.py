@@ -102,12 +102,13 @@ def _own_backup(context: Context) -> ConfigBackup:
 async def _save(context: Context, own: ConfigBackup, settings: SystemFiles) -> str:
     """Store the node's configuration in `own`, and pin the backup that its new system gets. Return a summary.
 
-    A half-restored system keeps its earlier pinned backup. If the node has Ceph, the steps for that are
-    added.
+    A half-restored system keeps its earlier pinned backup, or what it lacks of that. If the node has Ceph,
+    the steps for that are added.
     """
     old_system = context.services[SystemReader]
     pinned = context.config_backup or own
-    source = pinned if await _is_usable(context, pinned) else own
+    old = await _usable(context, pinned) if pinned.id != own.id else None
+    source = own if old is None else pinned
     # Ceph services that were added since the pinned backup must come back, too.
     ceph = pinned.facts.ceph | settings.ceph
     saved = f"saved a configuration backup with {len(settings.files)} files"
@@ -132,16 +133,42 @@ async def _save(context: Context, own: ConfigBackup, settings: SystemFiles) -> s
         await context.include(STOP_CEPH.name, START_CEPH.name)
     if source.id == own.id:
         return f"{len(settings.files)} files"
+    if old is not None and (in_use := old_system.in_use(context.host, pinned, old, settings)) is not None:
+        await _pin_instead(context, own, in_use)
+        return f"{len(settings.files)} files, and what this system still lacks of the one before"
     older = f"this system is only half restored, so it gets the settings saved on {source.taken_at:%Y-%m-%d}"
     await context.report(Event.SETTINGS_SAVED, older, Level.WARNING)
     return older
 
 
-async def _is_usable(context: Context, backup: ConfigBackup) -> bool:
+async def _pin_instead(context: Context, own: ConfigBackup, system: SystemFiles) -> None:
+    """Pin a backup of `system` in place of the pinned one, and as one of the same operation.
+
+    The unfinished steps of that operation still need it if this one ends before it erases anything.
+    """
+
+    def write(change: Change) -> None:
+        db = change.db
+        pinned = config_backup.pinned(db, context.host_id)
+        assert pinned is not None
+        new = pinned.id
+        if pinned.id < own.id:  # Otherwise this operation has made it.
+            facts = evolve(pinned.facts, cards=None)  # The running system has the new NICs.
+            new = config_backup.add(db, context.host_id, pinned.operation_id, facts, change.at)
+        config_backup.set_tree(db, new, tree)
+        config_backup.set_missing(db, new, pinned.missing or "{}")
+        config_backup.pin(db, context.host_id, new)
+
+    async with context.services[SystemReader].backup_files.saving(system) as tree:
+        await context.app_state.change(write)
+
+
+async def _usable(context: Context, backup: ConfigBackup) -> SystemFiles | None:
+    """Return the files of a backup, or None if it has none, or they are damaged."""
     try:
-        return await context.services[SystemReader].settings(context, backup) is not None
+        return await context.services[SystemReader].settings(context, backup)
     except Incomplete:
-        return False
+        return None
 
 
 async def _read(context: Context, backup: ConfigBackup) -> SystemFiles | None:

@@ -71,6 +71,11 @@ class SystemFiles:
         return self.read("provd/release").strip()
 
     @property
+    def machine_id(self) -> str:
+        """What tells this installation from others. It is empty if the system was read through the API."""
+        return self.read("etc/machine-id").strip()
+
+    @property
     def source(self) -> str:
         """How the system was read: `ssh` or `api`.
 

@@ -161,10 +161,12 @@ class RestorationReader:
                 saved = await self.old_system.with_later_passwords(facts.host, pinned, saved)
             except (StoreError, ProfileFailed) as exc:
                 found = found if found.present else evolve(found, unread=str(exc))
+        in_use = None
         if found.present is not None:
             facts = self._with_installer_settings(facts, found.present)
-            if saved is not None:
-                saved = self.old_system.with_newer_password(
+            if pinned is not None and saved is not None:
+                in_use = self.old_system.in_use(facts.host, pinned, saved, found.present)
+                saved = in_use or self.old_system.with_newer_password(
                     _with_present_data(saved, found.present), found.present
                 )
         is_unlisted = isinstance(facts.survey, Survey) and facts.cluster_node is None
@@ -188,7 +190,7 @@ class RestorationReader:
                 partial(with_root_password, plan=plan, wanted=keep_root_password, earlier=earlier)
             )
             preview = await forecast_for(plan, facts)
-            if pinned is not None and saved is not None and found.present is not None:
+            if pinned is not None and saved is not None and found.present is not None and in_use is None:
                 since = f"all changes since {pinned.taken_at:%Y-%m-%d %H:%M} UTC"
                 preview.lost.append(
                     PreviewItem(

@@ -1,5 +1,6 @@
 """Reads the system that a rebuild erases, from the running node or from its configuration backup."""
 
+import json
 from contextlib import suppress
 
 from attrs import evolve, frozen
@@ -8,6 +9,7 @@ from provd.domain.activity import Event
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ContentDamaged, StoreError, StoreUnavailable
 from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
 from provd.domain.provisioning.profile import Repositories
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
@@ -22,6 +24,7 @@ from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.current_settings import Present, read_current_settings
 from provd.host_os.restore import accounts, network
 from provd.host_os.restore.plan import RestorePlan
+from provd.host_os.restore.still_missing import with_missing
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.context import OperationContext
@@ -115,6 +118,20 @@ class SystemReader:
             return saved
         text = accounts.with_root_password(newer, saved.lines(accounts.SHADOW))
         return SystemFiles({**saved.entries, accounts.SHADOW: Entry.of(text)})
+
+    def in_use(
+        self, host: Host, pinned: ConfigBackup, saved: SystemFiles, running: SystemFiles
+    ) -> SystemFiles | None:
+        """Return a ready host's `running` system, with what it still lacks of `saved`, which is in `pinned`.
+
+        Returns None if a rebuild has to restore `saved` as a whole: the running system has not been compared
+        with it, or lacks too much.
+        """
+        is_compared = running.machine_id and running.machine_id == pinned.facts.compared_with
+        if host.state is not State.READY or pinned.facts.revival or not (is_compared and pinned.missing):
+            return None
+        system = with_missing(running, saved, json.loads(pinned.missing), host.state_since.timestamp())
+        return system and self.with_newer_password(system, running)
 
     def plan(
         self, host: Host, old: SystemFiles, restore: Restore, archive_room: int | None = None

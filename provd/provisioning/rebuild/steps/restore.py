@@ -12,6 +12,7 @@ from provd.domain.errors import Incomplete, ProfileFailed
 from provd.domain.provisioning.restore import Restore
 from provd.domain.steps import Idle
 from provd.host_os.config_backup.read.collect import READ_SECONDS, Detail, read_settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.profile import steps as profile_steps
 from provd.host_os.profile.apply import HostProfiles, run_profile_steps
 from provd.host_os.restore import actions
@@ -111,7 +112,7 @@ async def _compare(context: Context) -> str:
         return "an earlier release of provd saved the files, so only the mounts were restored"
     for pause in (0, *SETTLE_SECONDS):
         await trio.sleep(pause)
-        missing, release = await _differences(context, plan)
+        missing, new = await _differences(context, plan)
         if not missing.keys() & SETTLING:
             break
     result = "restore verified"
@@ -121,11 +122,12 @@ async def _compare(context: Context) -> str:
         result = f"the new system differs from the old one in {listed}"
         level = Level.WARNING
 
-    announced = await _announced_losses(context, backup, plan, release)
+    announced = await _announced_losses(context, backup, plan, new.release)
 
     def write(change: Change) -> None:
         """Save the differences with the configuration backup, and log them and the announced losses."""
         config_backup.set_missing(change.db, backup.id, json.dumps(missing))
+        config_backup.set_facts(change.db, backup.id, evolve(backup.facts, compared_with=new.machine_id))
         for line in announced:
             change.note(context.activity(Event.SETTINGS_MISSING, line))
         change.note(context.activity(Event.SETTINGS_MISSING, result, level))
@@ -161,8 +163,8 @@ async def _announced_losses(
     ]
 
 
-async def _differences(context: Context, plan: RestorePlan) -> tuple[Differences, str]:
-    """Read the new system, and return how it differs from the restore plan, and its release.
+async def _differences(context: Context, plan: RestorePlan) -> tuple[Differences, SystemFiles]:
+    """Read the new system, and return how it differs from the restore plan, and that system.
 
     Raises `Incomplete` if it cannot be read.
     """
@@ -172,7 +174,7 @@ async def _differences(context: Context, plan: RestorePlan) -> tuple[Differences
     except (ProfileFailed, trio.TooSlowError) as exc:
         result = f"the new system could not be compared with the old one: {str(exc) or 'no answer in time'}"
         raise context.incomplete(Event.SETTINGS_MISSING, result) from exc
-    return await trio.to_thread.run_sync(differences, plan, new), new.release
+    return await trio.to_thread.run_sync(differences, plan, new), new
 
 
 _IN_ARCHIVE = "The page of the rebuild has an archive with the old files"
