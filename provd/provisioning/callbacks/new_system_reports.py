@@ -35,6 +35,10 @@ NO_KEYS = (
     "the installer's report has no SSH host keys, so it could not read the new system, which may not boot. "
     "Check the machine's screen. With ZFS, the usual cause is another disk with a pool rpool"
 )
+NO_REPORT = (
+    "the installer's report never came, so provd could not verify which disks it has erased. The installer "
+    "shows the error of its webhook on the machine's screen"
+)
 
 
 @frozen(eq=False)
@@ -142,6 +146,12 @@ class NewSystemReports:
                     known, memory_mib=call.memory_mib, firmware=call.firmware, gpus=call.gpus
                 ),
             )
+            if before is State.INSTALLING:
+                change.note(
+                    NewActivity(
+                        event=Event.DISKS_UNVERIFIED, message=NO_REPORT, level=Level.WARNING, host_id=host_id
+                    )
+                )
             # Keep the keys reported by the installer. These are for a lost report, or one without keys.
             if before is State.INSTALLING or not hosts.host_keys(change.db, host_id):
                 hosts.set_host_keys(change.db, host_id, call.host_keys)

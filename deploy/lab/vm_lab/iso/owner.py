@@ -132,6 +132,8 @@ class Owner:
         self.timeline.say(f"    confirmed the machine with the serial number {machine.serial}")
 
     async def _react(self, row: Json, machine: BlankMachine) -> None:
+        if (row["before"], row["after"]) == ("installing", "first_boot"):
+            raise Failed(f"{machine.name} has booted, but the installer's webhook has not reached provd")
         # A failure is reported with the state in which it has happened.
         if row["after"] not in (row["before"], "failed"):
             self.timeline.enter(row["after"])

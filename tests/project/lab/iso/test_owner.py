@@ -100,6 +100,12 @@ async def test_anything_but_a_whole_success_fails_at_once(scene, replies, messag
         await scene.owner.rehearse(scene.machine)
 
 
+async def test_a_missing_report_of_the_installer_fails(scene):
+    scene.replies["activity"] = {"activity": [row(before="installing", after="first_boot")]}
+    with pytest.raises(Failed, match="webhook"):
+        await scene.owner.rebuild(scene.machine)
+
+
 async def test_presses_reset_when_provd_asks_for_it(scene):
     request = row("rehearsal.reset_needed", level="warning", message="Reset \x1b[2Jit")
     scene.replies["activity"] = {"activity": [request]}
