@@ -134,7 +134,7 @@ class HostRegistry:
         change.note(
             NewActivity(
                 event=Event.HOST_REGISTERED,
-                message=f"{name} registered by {by}: {wanted.mac}, {server_type.display_name}{doubt}",
+                message=f"registered by {by}: {wanted.mac}, {server_type.display_name}{doubt}",
                 level=Level.WARNING if doubt else Level.INFO,
                 host_id=host.id,
             )

@@ -312,7 +312,7 @@ class Authenticator:
         token_id = token.id
         await self._record_use(token.last_used_at, at, lambda db: rows.touch_token(db, token_id, at))
         return Actor(
-            name=f"token {token.name}",
+            name=f"token {token.name!r}",
             role=token.role,
             by_token=True,
             token=token.name,

@@ -70,7 +70,7 @@ async def test_shows_the_user_and_a_sign_out_button(tmp_path: Path) -> None:
         token = await auth.create_token(parts.app_state, "me", by="a test")
         response = await get(parts, "/", Authorization=f"Bearer {token.reveal()}")
         page = Page(await response.get_data(as_text=True))
-        assert "token me" in page.text
+        assert "token 'me'" in page.text
         assert "/sign-out" in page.all("action")
         assert "Sign-in is off" not in page.text
 

@@ -35,7 +35,7 @@ async def test_cancel_in_every_state(world: World, state: State) -> None:
     over = await world.call("POST", f"/api/operations/{operation['id']}/cancel")
 
     assert over["outcome"] == "cancelled"
-    assert over["cause"] == "cancelled by token environment"
+    assert over["cause"] == "cancelled by token 'environment'"
     assert (await world.host(host))["state"] == "failed"
     assert world.rows("SELECT * FROM locks") == []
     assert world.rows("SELECT sealed_key, sealed_answer FROM operations") == [(None,) * 2]

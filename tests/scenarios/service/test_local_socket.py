@@ -27,7 +27,7 @@ async def test_local_users_need_no_token(world: World) -> None:
         await client.put("/api/hosts/1/protection", json={"reason": "x"}, headers={"Sudo-User": "anna"})
     [protected, registered] = (await world.call("GET", "/api/activity?host_id=1"))["activity"]
     user = getpass.getuser()
-    assert f" registered by {user}: " in registered["message"]
+    assert f"registered by {user}: " in registered["message"]
     assert ("by anna with sudo: x" if os.geteuid() == 0 else f"by {user}: x") in protected["message"]
     await world.stop()
     assert not path.exists()

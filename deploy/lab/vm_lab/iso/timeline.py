@@ -19,7 +19,7 @@ TITLES = {
     "installing": "the installer writes the disk",
     "installed": "the new system boots",
     "first_boot": "provd sets up the new system",
-    "joining": "the node joins the cluster",
+    "joining": "the node enters its cluster",
     "ready": "provd finishes",
     "judge": "the judge tests the cluster",
     "reboot": "the node reboots",

@@ -1,6 +1,7 @@
 """A read-only TFTP server (RFC 1350): accepts or rejects requests and starts transfers."""
 
 import logging
+import re
 import socket
 from collections import Counter
 from collections.abc import Callable
@@ -39,6 +40,8 @@ class TftpFiles(Protocol):
 
         `name` is a relative path of printable ASCII, without `.`, `..` or double slashes.
         """
+OPTIONAL_FILES = re.compile(r"(.*/)?((revocations|shim_certificate)\w*\.efi|\w+\.lst|grub\.cfg-[\w-]+)")
+"""What shim and GRUB request at each boot, and do without."""
 
 
 @frozen(kw_only=True)
@@ -217,8 +220,9 @@ class TftpServer:
         with open_socket(datagram.local, datagram.peer) as sock:
             sock.send(error)
             self._record(sock.getsockname(), datagram.peer, error)
+        is_usual = code is ErrorCode.FILE_NOT_FOUND and OPTIONAL_FILES.fullmatch(boot_name(request.name) or "")
         self.log_throttle.log(
-            logging.INFO,
+            logging.DEBUG if is_usual else logging.INFO,
             "rejected TFTP request from %s to %s %r: %s",
             datagram.peer[0],
             "write" if request.write else "read",

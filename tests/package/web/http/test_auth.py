@@ -68,7 +68,7 @@ async def test_a_token_identifies_its_user(app_state: AppState) -> None:
     assert re.fullmatch(r"provd_[A-Za-z0-9_-]{43}", token.reveal())
     visitor = await Authenticator(app_state, auth=True).authenticate(bearer(token), None)
     assert visitor is not None
-    assert visitor.name == "token laptop"
+    assert visitor.name == "token 'laptop'"
     assert visitor.by_token is True
     assert visitor.session is None
     assert visitor.still_valid()
@@ -175,7 +175,7 @@ async def test_a_created_token_can_be_configured(app_state: AppState) -> None:
     assert await accept_token(app_state, "environment", created)
     visitor = await authenticator.authenticate(bearer(created), None)
     assert visitor is not None
-    assert visitor.name == "token ci"
+    assert visitor.name == "token 'ci'"
     assert visitor.role == Role.VIEW
     assert await authenticator.authenticate(bearer(old), None) is None
 

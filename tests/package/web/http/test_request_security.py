@@ -275,7 +275,7 @@ async def test_handlers_know_the_user(store: Store) -> None:
     """And whether a sign-in was needed."""
     app = make_app(store)
     for headers, actor in (
-        (await bearer_of(store), "token laptop admin"),
+        (await bearer_of(store), "token 'laptop' admin"),
         (await cookie_of(store), "admin (browser 1)"),
     ):
         seen = await (await ask(app, "GET", "/api/hosts", headers=headers)).get_json()
@@ -348,7 +348,7 @@ async def test_repeated_refusals_are_in_the_history_once(store: Store) -> None:
     await app_state.write_pending()
     lines = store.read(lambda db: activity.after(db, 0, 100))
     assert [line.message for line in lines if line.event == Event.ACCESS_REFUSED] == [
-        "refused token laptop view: POST /api/hosts needs operate",
+        "refused token 'laptop view': POST /api/hosts needs operate",
         "refused token laptop admin: it is revoked",
         "refused an unknown token: last used from <local>",
     ]
