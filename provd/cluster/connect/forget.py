@@ -12,6 +12,7 @@ from provd.store.cluster import (
     node_machines,
     nodes,
     paused_replication,
+    way_back,
 )
 from provd.store.database import Db
 from provd.store.guests import infrastructure_guests
@@ -45,6 +46,8 @@ def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
     imported_nodes.replace_all(change.db, ())
     infrastructure_guests.forget(change.db)
     forecast.forget(change.db)
+    for host_id in way_back.everyone(change.db):  # The record stays, because it protects the old system.
+        way_back.update(change.db, host_id, obstacle="its cluster was removed from provd")
     for hold in holds.select(change.db):  # The next cluster has other guests with these IDs.
         unfinished_steps.resolve(change.db, hold.host_id, hold.step)
 

@@ -8,7 +8,7 @@ import yaml
 
 from deploy.lab.cluster.node import shadow
 from deploy.lab.cluster.state import Guest
-from deploy.lab.machine.data_disks import pool_on, read_data
+from deploy.lab.machine.data_disks import Kind, pool_on, read_data, write_data
 from deploy.lab.machine.hardware import Disk, Nic
 from deploy.lab.vm_lab.daemon import Provd
 from deploy.lab.vm_lab.iso import inventory, owner
@@ -50,7 +50,9 @@ def blank_machine(world, number):
     seen = SimpleNamespace(name=name, mac=machine.mac, address=machine.ip, power_on=power_on, reset=reset)
     seen.serial = machine.serial
     seen.system_serial = disks[1].serial
-    seen.has_pool = number == 2
+    seen.has_pool = seen.is_used = number == 2
+    if seen.is_used:
+        write_data(machine, "nvme1n1", Kind.ZFS, "photos")
     return machine, seen
 
 
@@ -76,7 +78,7 @@ def use_files_of_trial(world, directory, options, base_url):
     ("boot_mode", "zfs"), [(BootMode.AUTO, False), (BootMode.AUTO, True), (BootMode.ORIGINAL, False)]
 )
 async def test_the_requests_make_a_cluster_and_rebuild_its_second_node(tmp_path, boot_mode, zfs, monkeypatch):
-    """provd asks only to confirm the second machine, and warns of nothing unexpected."""
+    """provd asks only to confirm the second machine and its disk, and warns of nothing unexpected."""
     monkeypatch.setattr(owner, "ROUTER", ROUTER)
     servers = new_inventory()
     async with open_world(tmp_path / "lab", nodes=0) as world, servers.up():

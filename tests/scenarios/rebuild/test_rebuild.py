@@ -134,7 +134,7 @@ async def test_five_rebuilds_join_one_at_a_time(world: World) -> None:
     assert world.cluster.read().config_version == 6
 
 
-async def test_a_lost_webhook_does_not_matter(world: World) -> None:
+async def test_a_lost_webhook_is_only_a_warning(world: World) -> None:
     """The first boot of the new system also proves that the host was installed."""
     await world.start()
     machine = world.machine()
@@ -143,6 +143,7 @@ async def test_a_lost_webhook_does_not_matter(world: World) -> None:
     assert host["state"] == "ready", await world.messages(operation)
     assert operation["outcome"] == "done", await world.messages(operation)
     assert Event.HOST_INSTALL_REPORTED not in await world.events(operation)
+    assert "the installer's report never came" in await world.messages(operation)
 
 
 async def test_repeated_requests_change_nothing(world: World) -> None:

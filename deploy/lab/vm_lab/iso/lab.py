@@ -142,6 +142,7 @@ def _machine(name: str, directory: Path, lan: Lan, *, has_kvm: bool) -> BlankMac
         tap=lan.add_tap(),
         has_kvm=has_kvm,
         has_pool=name == "pve2",
+        is_used=name == "pve2",
     )
 
 

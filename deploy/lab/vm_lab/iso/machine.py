@@ -12,7 +12,7 @@ from attrs import define
 
 from deploy.lab.vm_guest.qemu import KVM, quoted
 from deploy.lab.vm_lab import processes
-from deploy.lab.vm_lab.iso import data_disk
+from deploy.lab.vm_lab.iso import data_disk, used_disk
 from deploy.lab.vm_lab.iso.errors import Failed
 from deploy.lab.vm_lab.iso.monitor import Monitor
 from deploy.lab.vm_lab.qemu_machine import VARIABLES, QemuMachine
@@ -36,6 +36,8 @@ class BlankMachine(QemuMachine):
     has_kvm: bool
     has_pool: bool = False
     """Whether it has a third disk, which is blank and for a data pool."""
+    is_used: bool = False
+    """Whether its system disk comes with a data file system."""
     _monitor: Monitor | None = None
 
     @property
@@ -52,7 +54,7 @@ class BlankMachine(QemuMachine):
         return f"{self.serial}-POOL"
 
     @property
-    def _blank_disks(self) -> dict[str, int]:
+    def _writable_disks(self) -> dict[str, int]:
         """The sizes of the disks that provd may write to, by name."""
         return {"system": SYSTEM_DISK_SIZE} | ({"pool": POOL_DISK_SIZE} if self.has_pool else {})
 
@@ -87,14 +89,14 @@ class BlankMachine(QemuMachine):
         return line and f"{self.name} has printed: {line.strip()}"
 
     async def power_on(self) -> None:
-        """Start the machine with the installer's memory. It gets blank disks if it has none."""
+        """Start the machine with the installer's memory. It gets its disks if it has none."""
         assert self.process is None, f"{self.name} was started before"
         if not self.data_disk.exists():
             self.directory.mkdir(exist_ok=True)
             self.copy_firmware(OVMF_CODE, OVMF_VARIABLES)
             data_disk.write(self.data_disk)
-            for disk, size in self._blank_disks.items():
-                await _qemu_img("create", "-f", "qcow2", self._image(disk), str(size))
+            for disk, size in self._writable_disks.items():
+                await self._create_disk(disk, size)
         for output_of_former_run in (self.console_file, self.log):
             output_of_former_run.unlink(missing_ok=True)
         ours, theirs = socket.socketpair()
@@ -103,6 +105,15 @@ class BlankMachine(QemuMachine):
             command = self.lan.inside(self.lan.lan, self._command(theirs.fileno()))
             self.process = await processes.start(command, self.log, pass_fds=[theirs.fileno()])
         await self._execute("qmp_capabilities")
+
+    async def _create_disk(self, disk: str, size: int) -> None:
+        if disk == "system" and self.is_used:
+            raw = self.directory / "used.img"
+            used_disk.write(raw, size)
+            await _qemu_img("convert", "-f", "raw", "-O", "qcow2", str(raw), self._image(disk))
+            raw.unlink()
+        else:
+            await _qemu_img("create", "-f", "qcow2", self._image(disk), str(size))
 
     async def power_off(self) -> None:
         await processes.kill(self.process)
@@ -130,7 +141,7 @@ class BlankMachine(QemuMachine):
 
     async def take_snapshot(self) -> None:
         """Save the disks and the boot order of the running machine, in place of the last snapshot."""
-        for disk in self._blank_disks:
+        for disk in self._writable_disks:
             with suppress(Failed):  # There is none yet.
                 await self._execute("blockdev-snapshot-delete-internal-sync", device=disk, name=SNAPSHOT)
             await self._execute("blockdev-snapshot-internal-sync", device=disk, name=SNAPSHOT)
@@ -138,7 +149,7 @@ class BlankMachine(QemuMachine):
 
     async def roll_back(self) -> None:
         """Return the machine, which is off, to its snapshot."""
-        for disk in self._blank_disks:
+        for disk in self._writable_disks:
             await _qemu_img("snapshot", "-a", SNAPSHOT, self._image(disk))
         shutil.copy(self._saved_variables, self.directory / VARIABLES)
         data_disk.write(self.data_disk)
@@ -156,7 +167,7 @@ class BlankMachine(QemuMachine):
         processors = 2 if self.has_kvm or len(os.sched_getaffinity(0)) >= 4 else 1
         disk = "if=none,cache=unsafe,discard=unmap"
         blank = []
-        for name in self._blank_disks:
+        for name in self._writable_disks:
             blank += ["-drive", f"{disk},id={name},format=qcow2,file={quoted(self._image(name))}"]
             blank += ["-device", f"nvme,drive={name},serial={self.serial}-{name.upper()}"]
         return [

@@ -11,6 +11,7 @@ EXPECTED = {
     # The trial's owner does what these ask for.
     Event.HOST_POWER: "Action needed: start or reboot the machine by hand",
     Event.HOST_MACHINE_UNCONFIRMED: "",
+    Event.DISKS_UNDECIDED: "",
     Event.HOST_MACHINE_NEW: "",
     Event.REHEARSAL_RESET_NEEDED: "",
     # One node of two has no quorum while the other is rebuilt.

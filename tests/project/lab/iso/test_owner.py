@@ -1,5 +1,6 @@
 """How the owner of a trial follows an operation of provd."""
 
+import subprocess
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
@@ -7,6 +8,7 @@ import httpx
 import pytest
 
 from deploy.lab.vm_lab.daemon import Provd, Refused
+from deploy.lab.vm_lab.iso import used_disk
 from deploy.lab.vm_lab.iso.errors import Failed
 from deploy.lab.vm_lab.iso.options import BootMode
 from deploy.lab.vm_lab.iso.owner import Owner
@@ -59,7 +61,7 @@ def scene(tmp_path):
     provd = Provd(directory=tmp_path, launcher=(), client=client, token="")
     timeline = Timeline()
     warnings = ProvdWarnings(provd, timeline)
-    machine = AsyncMock(mac="02:00:00:00:03:12", serial="TRIAL-PVE2")
+    machine = AsyncMock(mac="02:00:00:00:03:12", serial="TRIAL-PVE2", system_serial="SYSTEM", is_used=False)
     machine.name = "pve2"
     return SimpleNamespace(
         owner=Owner(provd=provd, timeline=timeline, warnings=warnings, boot_mode=BootMode.AUTO),
@@ -128,3 +130,38 @@ async def test_the_second_node_needs_one_confirmation_of_its_own_machine(
     scene.replies["7"] = operation
     with pytest.raises(Failed, match=message):
         await scene.owner.install(scene.machine)
+
+
+SELECT = {"method": "POST", "path": "/api/operations/7/system-disks", "body": {"hostname": "pve2"}}
+ASKS = DONE | {"active": True, "waiting_for": {"reason": "disks", "message": "Which?", "request": SELECT}}
+
+
+@pytest.mark.parametrize(
+    ("replies", "message"),
+    [
+        ({}, "without a confirmation of its machine and disks"),
+        ({"activity": {"activity": [row(before="pxe_booted", after="installing")]}}, "without a question"),
+        ({"7": ASKS, "system-disks": {"disks": [{"serial": "SYSTEM", "contents": []}]}}, "has not seen"),
+        (
+            {"7": ASKS, "system-disks": {"disks": [{"key": "a", "serial": "SYSTEM", "contents": ["ext4"]}]}},
+            "asks a question that it should not need",
+        ),
+    ],
+)
+async def test_a_used_disk_needs_exactly_one_question(scene, replies, message, autojump_clock):
+    scene.machine.is_used = True
+    scene.replies |= replies
+    with pytest.raises(Failed, match=message):
+        await scene.owner.install(scene.machine)
+
+
+@needs("blkid")
+def test_the_used_disk_has_a_partition_with_ext4(tmp_path):
+    used_disk.write(file := tmp_path / "disk", 1 << 30)
+
+    def probe(offset):
+        command = ["blkid", "-p", "-o", "export", "-O", str(offset), file]
+        return set(subprocess.run(command, capture_output=True, text=True, check=True).stdout.split())
+
+    assert "PTTYPE=dos" in probe(0)
+    assert {"TYPE=ext4", f"LABEL={used_disk.LABEL}"} <= probe(used_disk.START)
