@@ -15,7 +15,7 @@ _SEPARABLE = frozenset(
     {"packages", "holds", "files", f"files to merge with their {OLD_SUFFIX}"}
     | {"units", "storages", "corosync links", "not compared"}
 )
-"""The kinds of differences that leave the rest of a system whole, unlike those of network, disks or kernel."""
+"""The differences that leave the rest of a system whole, unlike those of network, disks or kernel."""
 
 
 def with_missing(
@@ -67,10 +67,14 @@ def _with_packages(running: SystemFiles, saved: SystemFiles, names: Collection[s
     facts = ["installed", "wanted", *(["packages"] if running.release == saved.release else [])]
     for fact in (f"provd/{name}" for name in facts):
         others = [line for line in running.lines(fact) if line.split()[0] not in names]
-        entries[fact] = _of_lines([*others, *(line for line in saved.lines(fact) if line.split()[0] in names)])
+        entries[fact] = _of_lines(
+            [*others, *(line for line in saved.lines(fact) if line.split()[0] in names)]
+        )
     if offers := running.read("provd/offers"):  # Without any, provd tries all packages.
         blocks = re.finditer(r"(?m)^(\S+):\n(?: .*\n)*", saved.read("provd/offers"))
-        entries["provd/offers"] = Entry.of(offers + "".join(block[0] for block in blocks if block[1] in names))
+        entries["provd/offers"] = Entry.of(
+            offers + "".join(block[0] for block in blocks if block[1] in names)
+        )
     return SystemFiles(entries)
 
 

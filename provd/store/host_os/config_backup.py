@@ -15,7 +15,7 @@ from provd.store.json_columns import from_json, to_json
 from provd.store.rows import from_row
 
 KEPT = 5
-"""How many backups of a host are kept of each kind: regular, with other files, of rebuilds, and without files.
+"""How many backups of a host are kept: regular ones, versions of its files, of rebuilds, and without files.
 
 A pinned one is extra, and so are those of a half-restored system, and the regular ones below.
 """

@@ -292,7 +292,7 @@ class Authenticator:
         if token is None:
             self.report_refusal("an unknown token", f"last used from {address}")
         else:
-            self.report_refusal(f"token {token.name}", f"it is {token.state(self._clock())}")
+            self.report_refusal(f"token {token.name!r}", f"it is {token.state(self._clock())}")
 
     def _token(self, secret: Secret) -> Token | None:
         """Return the stored token with this secret, even if it has expired or is revoked, or None."""

@@ -136,7 +136,9 @@ class Owner:
         disks = (await self.provd.call("GET", request["path"]))["disks"]
         keys = [disk["key"] for disk in disks if disk["serial"] == machine.system_serial and disk["contents"]]
         if not keys:
-            raise Failed(f"provd asks, but has not seen the data on {machine.system_serial}: {wait['message']}")
+            raise Failed(
+                f"provd asks, but has not seen the data on {machine.system_serial}: {wait['message']}"
+            )
         await self.provd.call(request["method"], request["path"], request["body"] | {"disks": keys})
         self.timeline.say(f"    confirmed the loss of the data on {machine.system_serial}")
 

@@ -32,6 +32,8 @@ LONGEST_REQUEST = 2048
 """Bytes. RFC 2347 allows 512."""
 LONGEST_NAME = 255
 MODES = frozenset({"octet", "netascii"})
+OPTIONAL_FILES = re.compile(r"(.*/)?((revocations|shim_certificate)\w*\.efi|\w+\.lst|grub\.cfg-[\w-]+)")
+"""What shim and GRUB request at each boot, and do without."""
 
 
 class TftpFiles(Protocol):
@@ -40,8 +42,6 @@ class TftpFiles(Protocol):
 
         `name` is a relative path of printable ASCII, without `.`, `..` or double slashes.
         """
-OPTIONAL_FILES = re.compile(r"(.*/)?((revocations|shim_certificate)\w*\.efi|\w+\.lst|grub\.cfg-[\w-]+)")
-"""What shim and GRUB request at each boot, and do without."""
 
 
 @frozen(kw_only=True)
@@ -220,7 +220,9 @@ class TftpServer:
         with open_socket(datagram.local, datagram.peer) as sock:
             sock.send(error)
             self._record(sock.getsockname(), datagram.peer, error)
-        is_usual = code is ErrorCode.FILE_NOT_FOUND and OPTIONAL_FILES.fullmatch(boot_name(request.name) or "")
+        is_usual = code is ErrorCode.FILE_NOT_FOUND and OPTIONAL_FILES.fullmatch(
+            boot_name(request.name) or ""
+        )
         self.log_throttle.log(
             logging.DEBUG if is_usual else logging.INFO,
             "rejected TFTP request from %s to %s %r: %s",

@@ -28,7 +28,8 @@ from provd.host_os.restore.coverage import Selection
 from provd.proxmox.ssh.shell import shell
 from provd.store import operations, reserve
 from provd.store.database import now, open_store
-from provd.store.host_os import content, removed_hosts
+from provd.store.host_os import removed_hosts
+from provd.store.host_os.content import SWEEP_ROOM
 from provd.system.ssh.paramiko_session import ParamikoSession
 from support.disk_trouble import small_disk
 
@@ -48,9 +49,9 @@ class ClusterNode:
         self.prefix = f"{root}/"[1:]
         self.reports = []
 
-    def put(self, name, data):
+    def put(self, name, content):
         (self.root / name).parent.mkdir(parents=True, exist_ok=True)
-        (self.root / name).write_bytes(data)
+        (self.root / name).write_bytes(content)
 
     async def report(self, event, message, level):
         self.reports.append(message)
@@ -344,7 +345,7 @@ async def test_a_deletion_frees_its_space_on_a_full_disk(cluster_node, tmp_path,
         cluster_node.operation = evolve(cluster_node.operation, id=99)
         second = await cluster_node.take("second")
         (disk.path / reserve.FILE).write_bytes(bytes(reserved))
-        (spare := disk.path / "spare").write_bytes(bytes(free or content.SWEEP_ROOM))
+        (spare := disk.path / "spare").write_bytes(bytes(free or SWEEP_ROOM))
 
         def listed():
             return [archive for archive, _ in archives.with_owners(cluster_node.parts.store)]

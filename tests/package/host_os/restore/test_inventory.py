@@ -171,6 +171,32 @@ async def test_logical_volumes_of_the_system_disk_are_listed(old):
     assert names(found.comes_back)[coverage.GUEST_DISKS] == ("pve/vm-100-disk-0",)
 
 
+@pytest.mark.parametrize(("size", "blocks"), [(4 << 20, False), (32 << 30, True)])
+async def test_an_unused_cloud_init_drive_is_known_by_name_and_size(old, size, blocks):
+    old.add(file := "var/lib/vz/images/100/vm-100-cloudinit.qcow2", "x")
+    os.truncate(old.root / file, size)
+    old.program("lvs", f"echo pve vm-101-cloudinit {size}; echo pve vm-101-cloudinit-own 4096")
+    found = await old.forecast()
+    blocking = [name for item in found.lost if item.blocks for name in item.names if "cloudinit" in name]
+    assert len(blocking) == (3 if blocks else 1)
+
+
+async def test_only_an_upload_of_proxmox_ve_is_litter(old):
+    own = ("srv/pveupload-" + "0f" * 16, "var/tmp/pveupload-" + "1f" * 32, "var/tmp/pveupload-photos.tar")
+    for path in (*own, "var/tmp/pveupload-" + "0f" * 16):
+        old.add(path, "x")
+        os.truncate(old.root / path, coverage.LARGE)
+    found = await old.forecast(archive_room=1000)
+    blocking = [name.split()[0] for item in found.lost if item.blocks for name in item.names]
+    assert sorted(blocking) == [f"/{path}" for path in own]
+
+
+async def test_a_locked_root_stays_locked(old, new):
+    old.put("etc/shadow", locked := "root:!$6$own:1:0:99999:7:::\n")
+    await new.restore(await old.plan(keep_root_password=True))
+    assert new.read("etc/shadow") == locked
+
+
 async def test_all_on_the_root_pool_is_listed(old):
     """The two files have what OpenZFS 2.3.9 and findmnt printed on a mirror from the installer."""
     printed = Path(__file__).with_name("zfs")

@@ -349,7 +349,7 @@ async def test_repeated_refusals_are_in_the_history_once(store: Store) -> None:
     lines = store.read(lambda db: activity.after(db, 0, 100))
     assert [line.message for line in lines if line.event == Event.ACCESS_REFUSED] == [
         "refused token 'laptop view': POST /api/hosts needs operate",
-        "refused token laptop admin: it is revoked",
+        "refused token 'laptop admin': it is revoked",
         "refused an unknown token: last used from <local>",
     ]
 

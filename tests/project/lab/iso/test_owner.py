@@ -14,6 +14,7 @@ from deploy.lab.vm_lab.iso.options import BootMode
 from deploy.lab.vm_lab.iso.owner import Owner
 from deploy.lab.vm_lab.iso.provd_warnings import ProvdWarnings
 from deploy.lab.vm_lab.iso.timeline import Timeline
+from support.tiers import needs
 
 DONE = {"id": 7, "host_id": 2, "noun": "rebuild", "active": False, "paused": None, "outcome": "done"}
 DONE |= {"waiting_for": None, "unfinished_steps": []}

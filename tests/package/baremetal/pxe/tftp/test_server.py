@@ -731,7 +731,12 @@ def read_in_windows(server: tuple[str, int]) -> Iterator[socket.socket | bytes |
 async def test_only_unusual_missing_files_are_logged(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.INFO, "provd")
     async with open_server() as server, Client(server.address) as client:
-        for name in ("revocations_sku.efi", "shim_certificate_0.efi", "/grub/x86_64-efi/fs.lst", "grubx64.efi"):
+        for name in (
+            "revocations_sku.efi",
+            "shim_certificate_0.efi",
+            "/grub/x86_64-efi/fs.lst",
+            "grubx64.efi",
+        ):
             await client.send(request(name), client.server)
             await client.receive()
     [line] = caplog.messages
