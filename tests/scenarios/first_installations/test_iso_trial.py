@@ -28,7 +28,7 @@ ROUTER = "127.77.1.1"
 SLOW_BOOT_SECONDS = 600
 
 
-def blank_machine(world, number):
+def blank_machine(world, number, *, is_used=False):
     """Return a simulated machine like the trial's, and what the trial's owner sees of it."""
     name = f"pve{number}"
     disks = (
@@ -50,8 +50,9 @@ def blank_machine(world, number):
     seen = SimpleNamespace(name=name, mac=machine.mac, address=machine.ip, power_on=power_on, reset=reset)
     seen.serial = machine.serial
     seen.system_serial = disks[1].serial
-    seen.has_pool = seen.is_used = number == 2
-    if seen.is_used:
+    seen.has_pool = number == 2
+    seen.is_used = is_used
+    if is_used:
         write_data(machine, "nvme1n1", Kind.ZFS, "photos")
     return machine, seen
 
@@ -91,7 +92,7 @@ async def test_the_requests_make_a_cluster_and_rebuild_its_second_node(tmp_path,
         await warnings.skip_earlier()
         person = owner.Owner(provd=provd, timeline=timeline, warnings=warnings, boot_mode=boot_mode)
         await person.create_cluster(blank_machine(world, 1)[1])
-        machine, seen = blank_machine(world, 2)
+        machine, seen = blank_machine(world, 2, is_used=boot_mode is BootMode.AUTO)
         await person.install(seen)
         in_pool = read_data(machine, "nvme2n1")
         with world.cluster.edit() as cluster:
