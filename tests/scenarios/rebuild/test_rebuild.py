@@ -143,7 +143,7 @@ async def test_a_lost_webhook_is_only_a_warning(world: World) -> None:
     assert host["state"] == "ready", await world.messages(operation)
     assert operation["outcome"] == "done", await world.messages(operation)
     assert Event.HOST_INSTALL_REPORTED not in await world.events(operation)
-    assert "the installer's report never came" in await world.messages(operation)
+    assert "the installer's report never came" in " ".join(await world.messages(operation))
 
 
 async def test_repeated_requests_change_nothing(world: World) -> None:

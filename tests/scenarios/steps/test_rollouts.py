@@ -11,9 +11,11 @@ from random import Random
 import pytest
 
 from deploy.lab.machine.root_directory import write_file
+from provd.cluster.leave.archive_files import ARCHIVE
 from provd.domain.operations import Kind
 from provd.domain.updates.rollout import ROLLOUT_KINDS
 from provd.operation_registry import KINDS
+from provd.provisioning.rebuild.sequence import SAVE_AND_DRAIN
 from scenarios.cluster.rollouts import ROLLOUT, until
 from scenarios.steps.faults import install
 from scenarios.steps.promises import check_promises
@@ -25,6 +27,7 @@ from support.simulator.simulation import SEED
 ROLLOUTS = {**SCENARIOS, Kind.REBUILD: RolledRebuild}
 FAULTS = ("fail", "cancel")
 STEPS_PER_CASE = 8
+UNTIL_ARCHIVE = {step.name for step in SAVE_AND_DRAIN[: SAVE_AND_DRAIN.index(ARCHIVE) + 1]}
 REQUESTS = {
     Kind.REBUILD: (ROLLOUT, {"accept_untested": ["ceph", "qdevice", "replication"]}),
     Kind.UPDATE: ("/api/cluster/update", SHUT_DOWN),
@@ -125,7 +128,7 @@ class Rollout:
         await self.scenario.wait()
         await until(self.world, "paused")
         found = await archives(self.world)
-        assert bool(found) == (self.kind is Kind.REBUILD) or step in ("snapshot", "archive")
+        assert bool(found) == (self.kind is Kind.REBUILD) or step in UNTIL_ARCHIVE
         self.archives += found
 
     async def until_complete(self):

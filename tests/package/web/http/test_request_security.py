@@ -275,7 +275,7 @@ async def test_handlers_know_the_user(store: Store) -> None:
     """And whether a sign-in was needed."""
     app = make_app(store)
     for headers, actor in (
-        (await bearer_of(store), "token 'laptop' admin"),
+        (await bearer_of(store), "token 'laptop admin'"),
         (await cookie_of(store), "admin (browser 1)"),
     ):
         seen = await (await ask(app, "GET", "/api/hosts", headers=headers)).get_json()
