@@ -7,9 +7,9 @@ import re
 import socket
 import time
 from collections.abc import Collection, Iterator, Mapping
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager, contextmanager, suppress
 from difflib import get_close_matches
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 from urllib.parse import quote, urlencode
@@ -26,7 +26,7 @@ from provd.cli.errors import (
     Unreachable,
     WrongUse,
 )
-from provd.cli.slow_requests import shown_if_slow
+from provd.cli.slow_requests import PLAN_SECONDS, shown_if_slow, subject_of
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import capitalized
 from provd.system.http.local_socket import SERVICE, socket_path
@@ -211,12 +211,25 @@ class Client:
         """
         sent = None if body is None else json.dumps(body, ensure_ascii=False).encode()
         headers = {} if body is None else {"Content-Type": "application/json"}
+        limit = {"seconds": PLAN_SECONDS} if subject_of(path) else {}
         with (
-            shown_if_slow(path),
-            self._send(method, _target(path, query), body=sent, headers=headers) as response,
+            shown_if_slow(path, partial(next, self._slow_reads())),
+            self._send(method, _target(path, query), body=sent, headers=headers, **limit) as response,
         ):
             content = response.read()
         return json.loads(content) if content else None
+
+    def _slow_reads(self) -> Iterator[str]:
+        """Yield the read that a plan has begun to wait for since the last item, or an empty text."""
+        newest = None
+        while True:
+            rows: list[Any] = []
+            query = {"limit": 1} if newest is None else {"after": newest}
+            with suppress(click.ClickException), self.stream("/api/activity", 2.0, **query) as response:
+                rows = json.loads(response.read())["activity"]
+            waits = [row for row in rows if row["event"] == "node.slow" and row["operation_id"] is None]
+            yield waits[-1]["message"] if waits and newest is not None else ""
+            newest = rows[-1]["id"] if rows else newest
 
     def append(self, path: str, offset: int, data: bytes, *, returns: type[View]) -> View:
         """Send the chunk of an upload that begins at `offset`, and return the new state of the upload."""

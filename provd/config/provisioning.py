@@ -17,7 +17,7 @@ import attrs
 import yaml
 from attrs import define, evolve, field, frozen
 
-from provd.config.deadlines import DEADLINE_STATES, Deadlines
+from provd.config.deadlines import Deadlines
 from provd.config.fields import (
     Country,
     Domain,
@@ -483,9 +483,7 @@ def describe(config: Config) -> str:
         for name, section in attrs.asdict(config, recurse=False).items()
         if attrs.has(type(section))
     }
-    sections["deadlines"] = {
-        state.value: show_duration(config.deadlines.of(state)) for state in DEADLINE_STATES
-    }
+    sections["deadlines"] = {key: show_duration(seconds) for key, seconds in sections["deadlines"].items()}
     sections["proxmox"]["archive_limit"] = f"{config.proxmox.archive_limit >> 20}MiB"
     sections["identity"] = str(config.identity)
     sections["notify"] = {

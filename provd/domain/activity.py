@@ -261,6 +261,8 @@ class Event(StrEnum):
     """A node is offline, and no operation or maintenance explains that."""
     NODE_UNCHECKED = "node.unchecked"
     """provd cannot tell whether it is online."""
+    NODE_SLOW = "node.slow"
+    """An operation or a plan has waited 15 seconds for a read. The message says for what."""
     NODE_BACK = "node.back"
     """A node that was offline or could not be checked is online again."""
     NODE_DEGRADED = "node.degraded"

@@ -13,7 +13,7 @@ for state in $(systemctl is-active "$@"); do
 done
 for unit; do echo "stopped $unit"; done
 
-if storages="$(timeout 45 pvesm status 2>/dev/null)"; then
+if storages="$(pvesm status 2>/dev/null)"; then
     printf '%s\n' "$storages" | awk '$3 == "active" { print "working storage " $1 }'
 else
     echo "unread its storages"

@@ -5,6 +5,7 @@ from contextlib import contextmanager, nullcontext
 from functools import partial
 from typing import TypeVar, cast
 
+import trio
 from attrs import evolve, field, frozen
 
 from provd.config.provisioning import Config
@@ -16,6 +17,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.context import OperationContext
 from provd.proxmox.credentials.own_token import OwnToken
 from provd.proxmox.credentials.passwords import ClusterPasswords
+from provd.proxmox.read_limit import note_response, note_silence
 from provd.proxmox.ssh.host import RECONNECT_SECONDS, HostSsh, report_lost
 from provd.proxmox.ssh.kept_login import KeptLogins, LogIn
 from provd.proxmox.ssh.temporary_key import TemporaryKeys
@@ -24,9 +26,6 @@ from provd.store.database import Store
 from provd.store.host_changes import AppState
 from provd.system.polling import Pauses
 from provd.system.ssh.ssh_client import AuthRefused, Completed
-
-ASK_SECONDS = 90.0
-"""The default time limit of a command in `Context.ask`."""
 
 INSTALLED = (State.FIRST_BOOT, State.JOINING)
 """The states of a host whose new system runs, and has got the temporary SSH key."""
@@ -157,8 +156,8 @@ class Context(OperationContext):
         finally:
             self.forget_logins()
 
-    async def ask(self, command: str, stdin: bytes = b"", /, *, seconds: float = ASK_SECONDS) -> Completed:
-        """Run a command over SSH on the operation's node, once and with a time limit.
+    async def ask(self, command: str, stdin: bytes = b"", /, *, seconds: float | None = None) -> Completed:
+        """Run a command over SSH on the operation's node, once, within `seconds` or else `deadlines.read`.
 
         Raises `ClusterFailed` and `HostKeyMismatch`.
         """
@@ -176,9 +175,11 @@ class Context(OperationContext):
             log_in = partial(self.services.ssh_logins.lend, self.node, ssh.key, ssh, ssh.open)
         pauses = Pauses(RECONNECT_SECONDS)
         while True:
+            note_silence(trio.current_time())
             try:
                 with nullcontext() if self.keeps_login else self.separate_logins():
                     async with log_in() as session:
+                        note_response()
                         return await session.run(command, stdin)
             except (AuthRefused, HostKeyMismatch):
                 raise

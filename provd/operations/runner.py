@@ -38,6 +38,7 @@ from provd.domain.lifecycle import ALL_STATES, SETTLED, Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, OperationOptions, Outcome
 from provd.domain.text.wording import ending
 from provd.operations.supervisor import keep_running, reporting_errors
+from provd.proxmox.read_limit import announcing_reads
 from provd.store import hosts, operations, steps
 from provd.store.host_changes import AppState, Change
 from provd.store.retry import until_available
@@ -310,7 +311,8 @@ class Operations:
     async def _run(self, operation: Operation, live: _Running) -> None:
         """Run an operation's workflow, clean up if it fails or is cancelled, and save the result."""
         name = f"{operation.noun} {operation.id}"
-        with log_context(host=operation.hostname, operation=operation.id):
+        announce = partial(self._app_state.note_slow_read, operation.host_id, operation_id=operation.id)
+        with log_context(host=operation.hostname, operation=operation.id), announcing_reads(announce):
             try:
                 with live.scope:
                     outcome, reason = await self._work(live, name)

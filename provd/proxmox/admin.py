@@ -9,6 +9,7 @@ from collections.abc import AsyncIterator, Collection, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from datetime import timedelta
 from functools import partial
+from math import inf
 
 import trio
 from attrs import define, frozen
@@ -57,6 +58,7 @@ from provd.proxmox.read.paths import API_SECONDS, ApiReader
 from provd.proxmox.read.placement.affinity import read_affinities, read_guests_to_move_back
 from provd.proxmox.read.placement.migrations import read_migrations
 from provd.proxmox.read.placement.preconditions import is_reusing_preconditions
+from provd.proxmox.read_limit import ReadTimedOut, note_response, reading
 from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.proxmox.ssh.shell import shell
 from provd.store.cluster.nodes import KnownNode
@@ -66,8 +68,8 @@ from provd.system.ssh.ssh_client import Completed, Session, connect, learn_host_
 
 LOGIN_SECONDS = 10.0
 """Time limit for the SSH login on one node, before the next one is tried."""
-DESCRIBE_SECONDS = 45.0
-"""Time limit for reading the disks of a node, which may have to spin up."""
+ONLY_LOGIN_SECONDS = 30.0
+"""Time limit for the SSH login if no other node can answer instead. A node that needs longer is silent."""
 
 NO_KEY = "provd has no SSH key to the cluster: run `provd cluster connect`"
 
@@ -312,7 +314,7 @@ class ClusterAdmin:
         return done
 
     @asynccontextmanager
-    async def open_node(self, name: str) -> AsyncIterator[Session]:
+    async def open_node(self, name: str, login_seconds: float = ONLY_LOGIN_SECONDS) -> AsyncIterator[Session]:
         """Open an SSH session as root on the node with that name, or reuse a kept one. Raises `SshFailed`."""
         node = next(
             (known for known in self._connection.remembered() if known.name.lower() == name.lower()), None
@@ -321,16 +323,18 @@ class ClusterAdmin:
             raise SshFailed(
                 f"provd has no SSH key for {name}, or does not know its address. See `provd cluster check`"
             )
-        async with self._connect(node, self.key) as session:
+        async with self._connect(node, self.key, login_seconds) as session:
             yield session
 
-    async def ask(self, name: str, command: str, stdin: bytes = b"", *, seconds: float) -> Completed:
-        """Run a command once on the node with that name, within `seconds`.
+    async def ask(
+        self, name: str, command: str, stdin: bytes = b"", *, seconds: float | None = None
+    ) -> Completed:
+        """Run a command once on the node with that name, within `seconds` or else `deadlines.read`.
 
         The caller checks the exit status. Raises `ClusterFailed` and `HostKeyMismatch`.
         """
         try:
-            with trio.fail_after(seconds):
+            with reading(name, "the result of a command") if seconds is None else trio.fail_after(seconds):
                 async with self.open_node(name) as session:
                     return await session.run(command, stdin)
         except HostKeyMismatch:
@@ -358,15 +362,16 @@ class ClusterAdmin:
         api = self._connection.open_login(nodes)
         return ApiReader(api) if api is not None else None
 
-    async def machine_of(self, name: str, seconds: float = DESCRIBE_SECONDS) -> Machine | None:
+    async def machine_of(self, name: str, seconds: float = inf) -> Machine | None:
         """Read a running node's hardware and disk contents over SSH, within `seconds` after the login.
 
         Returns None if SSH fails or takes too long.
         """
-        with suppress(SshFailed), trio.move_on_after(LOGIN_SECONDS) as time_limit:
-            async with self.open_node(name) as session:
-                time_limit.deadline = trio.current_time() + seconds
-                return parse_machine(await session.run(describe_command()))
+        login_seconds = ONLY_LOGIN_SECONDS if name in self._connection.listed_online else LOGIN_SECONDS
+        with suppress(SshFailed, ReadTimedOut), reading(name, "its hardware and disks"):
+            async with self.open_node(name, login_seconds) as session:
+                with trio.move_on_after(seconds):
+                    return parse_machine(await session.run(describe_command()))
         return None
 
     async def is_reinstalled(self, node: Node, baseline: Baseline) -> bool:
@@ -421,37 +426,43 @@ class ClusterAdmin:
         """
         failures: list[str] = []
         quorate = await self._quorate_node(avoid)
-        for node in sorted(self._connection.remembered(), key=lambda node: node.name != quorate):
-            if node.name.lower() == avoid.lower():
-                continue
+        nodes = [node for node in self._connection.remembered() if node.name.lower() != avoid.lower()]
+        nodes.sort(key=lambda node: node.name != quorate)
+        online = [node for node in nodes if node.name in self._connection.listed_online]
+        for node in nodes:
+            seconds = ONLY_LOGIN_SECONDS if node in online[-1:] else LOGIN_SECONDS
             try:
-                with trio.fail_after(LOGIN_SECONDS):
-                    return node.name, await stack.enter_async_context(self._connect(node, key))
+                return node.name, await stack.enter_async_context(self._connect(node, key, seconds))
             except SshFailed as exc:
                 failures.append(str(exc))
-            except trio.TooSlowError:
-                failures.append(f"SSH to {node.name} at {node.address}: no response")
         raise ClusterFailed("; ".join(failures) or "no other node of the cluster is known")
 
     @asynccontextmanager
-    async def _connect(self, node: KnownNode, key: KeyPair) -> AsyncIterator[Session]:
-        """Open or reuse an SSH session on this node, and verify its host key. Raises `SshFailed`."""
-        host_keys = await self._keys.of(node)
+    async def _connect(self, node: KnownNode, key: KeyPair, login_seconds: float) -> AsyncIterator[Session]:
+        """Open or reuse an SSH session on this node within `login_seconds`. Raises `SshFailed`."""
         async with AsyncExitStack() as stack:
-            parameters = (node.address, self._ssh.port, self._ssh.user, key, host_keys)
-            login = self._connection.ssh_logins.lend(
-                node.name, key, parameters, partial(connect, *parameters)
-            )
             try:
-                session = await stack.enter_async_context(login)
-            except HostKeyMismatch as exc:
-                if host_keys != node.ssh_host_keys:
-                    raise
-                raise HostKeyMismatch(
-                    f"{exc}; if {node.name} was reinstalled, run `provd cluster forget {node.name}` to"
-                    " accept its new key"
-                ) from exc
+                with trio.fail_after(login_seconds):
+                    session = await self._log_in(stack, node, key)
+            except trio.TooSlowError as exc:
+                raise SshFailed(f"SSH to {node.name} at {node.address}: no response") from exc
+            note_response()
             yield session
+
+    async def _log_in(self, stack: AsyncExitStack, node: KnownNode, key: KeyPair) -> Session:
+        """Return a session with a verified host key, which `stack` closes. Raises `SshFailed`."""
+        host_keys = await self._keys.of(node)
+        parameters = (node.address, self._ssh.port, self._ssh.user, key, host_keys)
+        login = self._connection.ssh_logins.lend(node.name, key, parameters, partial(connect, *parameters))
+        try:
+            return await stack.enter_async_context(login)
+        except HostKeyMismatch as exc:
+            if host_keys != node.ssh_host_keys:
+                raise
+            raise HostKeyMismatch(
+                f"{exc}; if {node.name} was reinstalled, run `provd cluster forget {node.name}` to"
+                " accept its new key"
+            ) from exc
 
     async def _quorate_node(self, avoid: str) -> str:
         """Return the name of a node other than `avoid`, if possible one with quorum. Empty if none answers.

@@ -109,6 +109,8 @@ class ClusterConnection:
         self._searches: dict[str, _Search] = {}
         """The last search that has found each address."""
         self._offline: set[str] = set()
+        self.listed_online: set[str] = set()
+        """The nodes that the last status has listed as online, with or without quorum."""
         self._refused: set[tuple[str, str]] = set()
         """Nodes that refused the configured password, by address and certificate: each try takes 3 s."""
 
@@ -452,6 +454,7 @@ class ClusterConnection:
         A node whose corosync does not run still has a configuration. One that has left is not the only one.
         """
         status = await api.status()
+        self.listed_online = {node.name for node in status.nodes if node.online}
         if status.name is None and self.known.has_only(api.node_name) and not await api.config_nodes():
             return evolve(status, is_standalone=True)
         return status

@@ -13,6 +13,7 @@ from provd.proxmox.credentials.files import ClusterCredentials
 from provd.proxmox.credentials.own_token import OwnToken
 from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.proxmox.read.node.node_machines import NodeMachines
+from provd.proxmox.read_limit import READ_LIMIT
 from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.proxmox.ssh.temporary_key import TemporaryKeys
 from provd.store.parts import CoreParts
@@ -44,6 +45,7 @@ async def open_proxmox(core: CoreParts, credentials: ClusterCredentials) -> Asyn
     temporary_keys.check_all(store)
     node_keys = NodeKeys(app_state, config.ssh)
     admin = ClusterAdmin(connection, node_keys, config.ssh, access)
+    READ_LIMIT.set(config.deadlines.read)  # All tasks of the daemon start inside of this block.
     async with logins, connection.ssh_logins.keep():
         yield ProxmoxParts(
             access=access,

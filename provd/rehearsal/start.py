@@ -28,6 +28,7 @@ from provd.provisioning.preflight.checks.joining import membership
 from provd.provisioning.preflight.checks.networking import network
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
+from provd.provisioning.preflight.slow_nodes import with_timeouts
 from provd.rehearsal.options import RehearsalOptions
 from provd.updates.checks import GuestConsent, NodeChecks
 from provd.updates.options import UpdateOptions
@@ -74,6 +75,13 @@ class RehearsalStarter:
         self, host_id: HostId, request: RehearsalRequest
     ) -> tuple[PreflightReport, RehearsalOptions]:
         """Check whether the machine can boot the installer, and for a node whether it can reboot."""
+        with self.checks.preflight.planning(host_id) as timeouts:
+            report, options = await self._check(host_id, request)
+        return evolve(report, checks=with_timeouts(report.checks, report.hostname, timeouts)), options
+
+    async def _check(
+        self, host_id: HostId, request: RehearsalRequest
+    ) -> tuple[PreflightReport, RehearsalOptions]:
         facts = await self.checks.preflight.collect(host_id, None, disks=request.disks)
         facts = evolve(facts, choices=evolve(facts.choices, is_rehearsal=True))
         checks = [

@@ -186,6 +186,16 @@ class AppState:
         else:
             log.warning("activity row dropped, because the database is unavailable: %s", new_activity.message)
 
+    def note_slow_read(
+        self, host_id: HostId | None, message: str, *, operation_id: OperationId | None = None
+    ) -> None:
+        """Queue the row that says which read an operation, or a plan for this host, waits for."""
+        if all(host.id != host_id for host in self.store.read_cached(hosts.everyone)):
+            host_id = None  # A plan can be for a host that is not registered yet.
+        self.note_soon(
+            NewActivity(event=Event.NODE_SLOW, message=message, host_id=host_id, operation_id=operation_id)
+        )
+
     def _operation_on(self, host_id: HostId) -> OperationId | None:
         """Return the host's active operation ID, or None if it has none or the database is unavailable.
 

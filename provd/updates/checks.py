@@ -1,6 +1,8 @@
 """The checks before an update, a reboot or a maintenance. None erases anything, and none can be forced."""
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
+from functools import wraps
+from typing import Concatenate, ParamSpec
 
 import trio
 from attrs import evolve, frozen
@@ -19,10 +21,8 @@ from provd.domain.hosts import HostId
 from provd.domain.operations import Guests
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.channels import use_option
-from provd.domain.text.wording import duration
 from provd.domain.updates.packages import UpdatePreview, Updates
 from provd.host_os.apt.checks import apt_advice, check_updates
-from provd.host_os.apt.commands import READ_SECONDS
 from provd.host_os.kernels.pins import check_unpin
 from provd.host_os.next_boot.checks import check_next_boot
 from provd.host_os.next_boot.facts import read_next_boot
@@ -30,6 +30,8 @@ from provd.provisioning.preflight.checks.leaving.own_machine import check_provd
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
+from provd.provisioning.preflight.slow_nodes import with_timeouts
+from provd.proxmox.read_limit import reading
 from provd.updates.pending import PendingUpdates
 
 _NO_RESTART = use_option(
@@ -76,6 +78,24 @@ class CheckedNode:
         )
 
 
+P = ParamSpec("P")
+
+
+def _as_plan(
+    check: Callable[Concatenate["NodeChecks", HostId, P], Awaitable[CheckedNode]],
+) -> Callable[Concatenate["NodeChecks", HostId, P], Awaitable[CheckedNode]]:
+    """Make a method of `NodeChecks` log its long reads, and name a node that was too slow in its report."""
+
+    @wraps(check)
+    async def plan(self: "NodeChecks", host_id: HostId, /, *args: P.args, **kwargs: P.kwargs) -> CheckedNode:
+        with self.preflight.planning(host_id) as timeouts:
+            checked = await check(self, host_id, *args, **kwargs)
+        checks = with_timeouts(checked.report.checks, checked.report.hostname, timeouts)
+        return evolve(checked, report=evolve(checked.report, checks=checks))
+
+    return plan
+
+
 @frozen(eq=False)
 class NodeChecks:
     """Checks whether a node can be updated, rebooted, put into maintenance or returned to service."""
@@ -84,6 +104,7 @@ class NodeChecks:
     pending: PendingUpdates
     loader_records: LoaderRecords
 
+    @_as_plan
     async def update(self, host_id: HostId, choice: GuestConsent, *, restart: bool) -> CheckedNode:
         """Check whether the node can be updated, and say whether it will reboot.
 
@@ -115,6 +136,7 @@ class NodeChecks:
             checks.append(ok("restart", f"provd does not reboot {name}, even if a package requests it."))
         return _with_checks(checked, checks)
 
+    @_as_plan
     async def restart(self, host_id: HostId, choice: GuestConsent, *, unpin: bool = False) -> CheckedNode:
         """Check whether the node can reboot: its kernel, unfinished packages, and whether it is ok to stop.
 
@@ -168,6 +190,7 @@ class NodeChecks:
             NoPlan(f"provd could not read them: {unread[0]}.") if unread else plan_guests(stop_request, facts)
         )
 
+    @_as_plan
     async def start_maintenance(self, host_id: HostId, *, restart_guests: bool) -> CheckedNode:
         """Check whether the node can go into maintenance, with all its guests moved away.
 
@@ -194,6 +217,7 @@ class NodeChecks:
             checks.append(warning("provd", f"provd runs on {facts.name}, and stops when you switch it off."))
         return _with_checks(checked, checks)
 
+    @_as_plan
     async def end_maintenance(self, host_id: HostId) -> CheckedNode:
         """Check whether the node can return to service from a maintenance. It starts nothing."""
         checked = await self._check_and_read_updates(
@@ -266,13 +290,12 @@ class NodeChecks:
         `kernel` is the kernel to check, or empty for the one that boots by default. If the node does not
         answer, the result is one check with an unknown result.
         """
-        why = f"no response within {duration(READ_SECONDS)}"
-        with trio.move_on_after(READ_SECONDS):
-            try:
+        try:
+            with reading(name, "what its next boot needs"):
                 async with self.pending.admin.open_node(name) as session:
                     return check_next_boot(name, await read_next_boot(session.run, kernel))
-            except (ClusterFailed, SshFailed) as exc:
-                why = str(exc)
+        except (ClusterFailed, SshFailed) as exc:
+            why = str(exc)
         return [
             unknown(
                 "next boot", f"provd could not read what the next boot of {name} needs.", why, "Check again."

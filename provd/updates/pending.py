@@ -13,13 +13,12 @@ from provd.domain.checks import Check
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host
-from provd.domain.text.wording import duration
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.host_os.apt import commands, download
-from provd.host_os.apt.commands import READ_SECONDS
 from provd.host_os.apt.replies import parse_updates
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
+from provd.proxmox.read_limit import reading
 from provd.store import hosts, operations
 from provd.store.background_jobs.deferrals import host_deferral
 from provd.store.background_jobs.registry import ScheduledJob
@@ -116,14 +115,14 @@ class PendingUpdates:
         It also completes the open results of earlier updates. Without `refresh`, the stored report keeps the
         repository errors of the previous one.
         """
-        updates: Updates | NoAnswer = NoAnswer(f"no response within {duration(READ_SECONDS)}")
-        with trio.move_on_after(READ_SECONDS):
-            try:
+        updates: Updates | NoAnswer
+        try:
+            with reading(host.hostname, "its pending updates"):
                 async with self.admin.open_node(host.hostname) as session:
                     updates = parse_updates(await session.run(commands.read_command(refresh=refresh)))
                     await complete_results(self.app_state.store, host.id, session.run)
-            except (ClusterFailed, SshFailed) as exc:
-                updates = NoAnswer(str(exc))
+        except (ClusterFailed, SshFailed) as exc:
+            updates = NoAnswer(str(exc))
         last = self.last(host)
         kept = updates
         if not refresh and isinstance(updates, Updates) and last and isinstance(last.updates, Updates):

@@ -9,6 +9,7 @@ import { toggleDrawer, wireDrawer } from "./drawer.js";
 import { wireDialogs } from "./forms.js";
 import { wireMenus } from "./menu.js";
 import { wireShortcuts } from "./shortcuts.js";
+import { wireSlowReads } from "./slow-reads.js";
 import { wireTheme } from "./theme.js";
 
 wireCopying();
@@ -16,4 +17,5 @@ wireDialogs();
 wireMenus();
 wireTheme();
 wireDrawer();
+wireSlowReads();
 wireShortcuts(toggleDrawer);

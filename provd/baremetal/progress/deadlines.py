@@ -76,11 +76,12 @@ class HostDeadlines:
             expected = MILESTONES[state].expected
             host = self._app_state.host(host_id)
             end = host.armed_until
-            timeout = f"Timed out after {duration(running.seconds)} waiting for {expected}."
+            key = self._key(host, state)
+            timeout = f"Timed out after {duration(running.seconds)} waiting for {expected} ({key})."
             if end is not None and end <= now():
                 timeout = (
                     f"The installer was offered until {end:%Y-%m-%d %H:%M} UTC, and provd still waited for "
-                    f"{expected}."
+                    f"{expected} (`deadlines.pxe_ready` and `deadlines.pxe_booted`)."
                 )
             raise self.passed(host, timeout)
 
@@ -149,6 +150,12 @@ class HostDeadlines:
         server_type = self._server_types.of(host)
         own = server_type.deadlines if server_type is not None else {}
         return own.get(state) or self._config.deadlines.of(state)
+
+    def _key(self, host: Host, state: State) -> str:
+        """Return the key that sets the host's deadline in `state`, for a message."""
+        server_type = self._server_types.of(host)
+        is_own = server_type is not None and state in server_type.deadlines
+        return f"`deadlines.{state}`{' of its server type' if is_own else ''}"
 
     def due(self, host: Host) -> datetime | None:
         """Return the time by which the host must leave its state, or None if no operation waits for it."""

@@ -94,6 +94,8 @@ class Observed:
     """Another operation that is adding or removing a node, like `Operation 7 of pve2`."""
     cluster_trouble: str = ""
     """What was wrong with the cluster at the last check."""
+    step_after_join: str = ""
+    """The title of the running step, once the join has succeeded."""
     has_ended: bool = False
     """Whether the operation ends with this diagnosis, so that another boot would not help."""
 
@@ -475,7 +477,12 @@ def _not_set_up(_: Observed) -> Diagnosis:
     )
 
 
-def _not_joined(_: Observed) -> Diagnosis:
+def _not_joined(seen: Observed) -> Diagnosis:
+    if seen.step_after_join:
+        return _say(
+            f"The host has joined, and provd is at the step “{seen.step_after_join}”",
+            "Check that the host answers over SSH, and how busy it is",
+        )
     return _say(
         "The join has not finished",
         "Check `pvecm status` and `journalctl -u corosync` on the host, and that the nodes reach each other "

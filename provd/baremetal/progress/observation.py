@@ -3,7 +3,7 @@
 It comes from the activity log, so that a restart of provd forgets no cause.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 
 from attrs import evolve
@@ -13,8 +13,9 @@ from provd.domain.activity import Activity, Event
 from provd.domain.baremetal.machine_contacts import FIRST_HOPS, Hop, TimedContact
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, Boots, Fact, State
-from provd.domain.operations import Operation
-from provd.store import activity, hosts
+from provd.domain.operations import Operation, Outcome
+from provd.domain.steps import StepRow
+from provd.store import activity, hosts, steps
 from provd.store.baremetal import hardware
 from provd.store.cluster import departures
 from provd.store.database import Store
@@ -40,6 +41,8 @@ _EVENTS = (
     Event.HOST_OLD_SYSTEM_BOOTED,
     Event.HOST_RESTARTED,
 )
+
+JOIN_STEP = "join"
 
 
 def observe(
@@ -69,9 +72,18 @@ def observe(
         seen = evolve(seen, state=State.PXE_BOOTED if has_script else State.PXE_READY)
     if seen.state is State.PXE_READY and seen.reached is None:
         seen = _with_other_card(store, host, seen, since)
+    if host.state is State.JOINING:
+        seen = evolve(seen, step_after_join=_step_after_join(store.read_cached(steps.of, operation.id)))
     if (lock := store.read_cached(departures.lock_holder)) and lock.operation_id != operation.id:
         seen = evolve(seen, other_change=f"Operation {lock.operation_id} of {lock.hostname}")
     return seen
+
+
+def _step_after_join(rows: Sequence[StepRow]) -> str:
+    """Return the title of the last step that has begun, or an empty text unless the join is over."""
+    if any(row.name == JOIN_STEP and row.outcome is not Outcome.DONE for row in rows):
+        return ""
+    return next((row.title for row in reversed(rows) if row.started_at is not None), "")
 
 
 def _after_row(seen: Observed, row: Activity, since: datetime, *, is_booting: bool) -> Observed:

@@ -25,9 +25,11 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands import leave
 from provd.proxmox.context import OperationContext
 from provd.proxmox.read.placement.preconditions import afresh_if_refused, reusing_preconditions
+from provd.proxmox.read_limit import ReadTimedOut, reading
 from provd.store import hosts
 from provd.store.database import Db
 from provd.store.guests import guests_away, known_guests
+from provd.store.updates import results
 from provd.system.polling import Pauses
 from provd.system.ssh.ssh_client import AuthRefused
 
@@ -202,6 +204,8 @@ class GuestMigration:
         placement, is_managed = planned
         if is_managed and not await self.wait_for_maintenance_end(context):
             raise _not_migrated(guest, f"{context.node} is still in HA maintenance")
+        if placement.way is MigrationMode.RESTARTS:
+            await context.store.write(lambda db: results.note_restart(db, context.operation.id, guest.vmid))
         if failure := await self._migrate(context, placement):
             raise _not_migrated(guest, f"{context.node}: {failure}")
 
@@ -299,12 +303,12 @@ class GuestMigration:
         while guests := list(filter(wanted, await self._admin.guests(context.password, avoid=context.node))):
             node = guests[0].node
             try:
-                with trio.fail_after(SETTLE_SECONDS):
+                with reading(node, "where its guests can migrate"):
                     found = await self._admin.migrations(
                         node, [guest for guest in guests if guest.node == node]
                     )
-            except (SshFailed, trio.TooSlowError) as exc:
-                raise _not_migrated(guests[0], str(exc) or f"{node} does not answer") from exc
+            except (SshFailed, ReadTimedOut) as exc:
+                raise _not_migrated(guests[0], str(exc)) from exc
             busy = next((migration.guest.label for migration in found.each if migration.under_way), None)
             if busy is None or trio.current_time() >= deadline:
                 return found

@@ -19,7 +19,7 @@ from provd.proxmox.read.guests import Run, StoredGuest, output_of
 from provd.proxmox.ssh.shell import shell
 
 _SCRIPT = files(__package__).joinpath("guest.sh").read_text()
-_GET = 'timeout 60 pvesh get "$@" --output-format json'
+_GET = 'pvesh get "$@" --output-format json'
 _PROTECT = 'pvesh set "/nodes/$1/storage/${2%%:*}/content/$2" --protected 1'
 _CAN_BE_LEFT_OUT = re.compile(r"(mp|scsi|virtio|sata|ide)\d+")
 

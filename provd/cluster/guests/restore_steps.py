@@ -4,7 +4,6 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 
-import trio
 from attrs import evolve
 
 from provd.baremetal import boot_steps
@@ -25,6 +24,7 @@ from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterObservation
+from provd.proxmox.read_limit import RETRY_LOGIN_SECONDS, reading
 from provd.store import steps
 from provd.store.cluster import safeguards
 from provd.store.database import Db
@@ -32,7 +32,6 @@ from provd.store.guests import final_backup, guest_orders
 from provd.store.host_changes import Change
 from provd.store.recovery import failback, replace
 
-READ_SECONDS = 300.0
 KEEPS_CONFIGURATION = "keeps its configuration."
 
 Volumes = Mapping[str, frozenset[str]]
@@ -215,14 +214,13 @@ def _record(
 
 async def read_guests_and_volumes(context: Context) -> tuple[Sequence[StoredGuest], Volumes]:
     """Return the node's guests, and the volumes on the storages of their disks. Raises `ClusterFailed`."""
-    with trio.move_on_after(READ_SECONDS):
+    with reading(context.node, "its guests and volumes", silence=RETRY_LOGIN_SECONDS):
         guests = await guest_reader.read_guests(context.run, context.node)
         volumes = {}
         for storage in {disk.storage for guest in guests for disk in guest.disks} - {""}:
             with suppress(ClusterFailed):
                 volumes[storage] = await guest_reader.read_volumes(context.run, storage)
         return guests, volumes
-    raise ClusterFailed(f"no response within {READ_SECONDS:.0f} s")
 
 
 def missing_disks(guest: StoredGuest, volumes: Volumes) -> Sequence[Volume]:

@@ -15,7 +15,7 @@ from provd.cluster.rescued_guests.record import forget_move
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, Incomplete, SshFailed
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
-from provd.operations.context import ASK_SECONDS, Context
+from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.proxmox.read.guests import output_of
 from provd.proxmox.read.probe import each
@@ -78,7 +78,7 @@ async def report_notes(context: Context, label: str, notes: Sequence[str]) -> No
 
 async def _is_restoring(context: Context, move: UnfinishedMove) -> bool:
     with suppress(ClusterFailed, SshFailed):  # `settle` deals with a target that does not answer.
-        run = partial(context.services.admin.ask, move.target, seconds=ASK_SECONDS)
+        run = partial(context.services.admin.ask, move.target)
         return await read_progress(run, restore_probe(move.guest.vmid)) is not None
     return False
 

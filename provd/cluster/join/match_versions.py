@@ -15,13 +15,12 @@ from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import ClusterFailed, ProfileFailed, Reason, UpdateFailed
 from provd.domain.steps import Idle
-from provd.domain.text.wording import counted, duration
+from provd.domain.text.wording import counted
 from provd.domain.updates.packages import Updates
 from provd.domain.updates.versions import RUN_MACHINES, Lag, Versions, lags, newest
 from provd.host_os.apt import commands, version_cap
 from provd.host_os.apt import run as apt
 from provd.host_os.apt.checks import FINISH_PACKAGES, check_updates
-from provd.host_os.apt.commands import READ_SECONDS
 from provd.host_os.apt.replies import parse_updates
 from provd.host_os.restore.apt.packages import installed
 from provd.host_os.restore.kernel import drivers
@@ -30,6 +29,7 @@ from provd.host_os.scripts import HELPERS
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.proxmox.read.node.versions import InstalledVersions, installed_command, parse_installed
+from provd.proxmox.read_limit import RETRY_LOGIN_SECONDS, reading
 from provd.proxmox.ssh.shell import shell
 from provd.store import steps, unfinished_steps
 from provd.store.database import Db, now
@@ -209,10 +209,9 @@ async def read_installed(context: Context) -> InstalledVersions:
 
 
 async def _run(context: Context, command: str, stdin: bytes = b"") -> Completed:
-    """Run a command on the host. Raises `ClusterFailed` if it takes longer than `READ_SECONDS`."""
-    with trio.move_on_after(READ_SECONDS):
+    """Run a command on the host. Raises `ClusterFailed` if it takes too long."""
+    with reading(context.node, "its packages", silence=RETRY_LOGIN_SECONDS):
         return await context.run(command, stdin)
-    raise ClusterFailed(f"{context.node} did not answer within {duration(READ_SECONDS)}")
 
 
 async def _install(context: Context, own: InstalledVersions, wanted: Versions) -> tuple[bool, list[str]]:

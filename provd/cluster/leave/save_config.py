@@ -1,6 +1,5 @@
 """Takes the configuration backup of a node before it leaves."""
 
-import trio
 from attrs import evolve
 
 from provd.cluster.ceph.steps import START_CEPH, STOP_CEPH
@@ -16,11 +15,11 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import ANSWERED
 from provd.domain.operations import Operation, OperationOptions
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.read.collect import READ_SECONDS
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
+from provd.proxmox.read_limit import reading
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
 
@@ -179,14 +178,14 @@ async def _read(context: Context, backup: ConfigBackup) -> SystemFiles | None:
     """
     password = (await context.with_password()).password
     try:
-        with trio.fail_after(READ_SECONDS):
+        with reading(context.node, "its configuration"):
             return await context.services[SystemReader].read(
                 context.node,
                 password,
                 needs_root_hash=(context.config_backup or backup).facts.keep_root_password,
             )
-    except (ClusterFailed, SshFailed, ProfileFailed, trio.TooSlowError) as exc:
-        cause = f"the settings of the old system were not saved: {str(exc) or 'it did not answer in time'}"
+    except (ClusterFailed, SshFailed, ProfileFailed) as exc:
+        cause = f"the settings of the old system were not saved: {exc}"
         if context.safeguards.saved_settings:
             advice = CEPH_NEEDS_SETTINGS if context.safeguards.ceph else CLEAN_WITHOUT_SETTINGS
             raise ProfileFailed(cause, advice=["Repair that, and rebuild it again.", advice]) from exc

@@ -36,8 +36,6 @@ from provd.store.host_changes import Change
 from provd.store.updates import pending
 from provd.system.polling import Pauses
 
-ASK_SECONDS = 120.0
-"""The time limit for one query to a node."""
 POLL_SECONDS = 10.0
 FRESH_SECONDS = 5.0
 """The final check is repeated if anything after it has taken longer than this."""
@@ -146,7 +144,7 @@ class Gate:
             try:
                 facts = await self._survey(context)
                 due = _without_stale_discards(stop_request, facts)
-                facts = await self._patient_reader.add_to(facts, due)
+                facts = await self.reader.add_to(facts, due)
             except ClusterFailed as exc:
                 reason = str(exc)
                 raise
@@ -219,7 +217,7 @@ class Gate:
                 continue
             if facts.node_survey is None or not (facts.node_survey.tasks or facts.away.receiving):
                 return
-            check = tasks.tasks(stop_request, await self._patient_reader.add_to(facts, stop_request))
+            check = tasks.tasks(stop_request, await self.reader.add_to(facts, stop_request))
             if check is None or not check.waits:
                 return
             if check.message != reported:
@@ -231,7 +229,7 @@ class Gate:
         """Raise `ClusterFailed` if HA could overwrite a protected volume by moving services off the node."""
         if await self._copies(context, avoid=context.node) or context.store.read(Away.read).old_volumes:
             stop_request = stop_request_of(context)
-            facts = await self._patient_reader.add_to(await self._survey(context), stop_request)
+            facts = await self.reader.add_to(await self._survey(context), stop_request)
             # By now, HA ignores the services that are to be shut down.
             if check := protected_volumes.moved_by_ha(evolve(stop_request, shuts_down=False), facts):
                 raise ClusterFailed(check.message, advice=[check.advice])
@@ -303,7 +301,7 @@ class Gate:
             while True:
                 try:
                     facts = await self._survey(context)
-                    answer = await self._patient_reader.ceph(facts, stop_request)
+                    answer = await self.reader.ceph(facts, stop_request)
                     if not answer.objection:
                         return answer.osds
                     problem = ceph.objection(facts, answer)
@@ -335,7 +333,7 @@ class Gate:
                 raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
             if all(stop_request.discards(guest.vmid) for guest in facts.guests):
                 return ()
-            facts = await self._patient_reader.add_to(facts, stop_request)
+            facts = await self.reader.add_to(facts, stop_request)
             plan = plan_guests(stop_request, facts, refusals, after_ha=True)
             running = tasks.tasks(stop_request, facts)
             unread = [reason for reason in (facts.configs, facts.view) if isinstance(reason, NoAnswer)]
@@ -369,7 +367,7 @@ class Gate:
         departure = context.departure
         if departure is not None and not departure.drain:
             stop_request = evolve(stop_request, guests=Guests.STAY)
-        facts = await self._patient_reader.add_to(await self._survey(context), stop_request)
+        facts = await self.reader.add_to(await self._survey(context), stop_request)
         if (check := guests(stop_request, facts)) is not None and check.blocks:
             raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
         return plan_guests(stop_request, facts).shut_down
@@ -388,11 +386,6 @@ class Gate:
         changing = context.store.read(partial(Away.read, except_for=context.operation.id)).changing
         cluster = await self.reader.admin.cluster(context.password)
         return quorum_without(cluster, context.node, changing, off, can_lower_expected=False).allows_change
-
-    @property
-    def _patient_reader(self) -> StopFactsReader:
-        """The reader of facts, with the longer time limit of a running operation."""
-        return evolve(self.reader, seconds=ASK_SECONDS)
 
     async def _survey(self, context: OperationContext) -> StopFacts:
         """Read the node's facts from the API and the database, without SSH. Raises `ClusterFailed`."""

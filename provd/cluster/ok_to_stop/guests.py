@@ -19,6 +19,7 @@ from provd.domain.text.wording import counted, listed
 from provd.proxmox.read.cluster.fencing import Fencing
 
 _MIGRATE = use_option("--migrate-guests", '"drain": true', "Migrate them away and back")
+_NO_MIGRATION = use_option("--no-migrate-guests", '"drain": false')
 _RESTART = use_option(
     "--restart-guests", '"restart_guests": true', "Guests that cannot migrate live may restart"
 )
@@ -134,7 +135,21 @@ def _unread(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         check = unknown("guests", message, "no guest is migrated", "Run `provd cluster check`.")
     else:
         check = facts.unreadable("guests", message, "guests")
-    return with_last_guests(check, facts.last_guests or ())
+    check = with_last_guests(check, facts.last_guests or ())
+    is_wanted = check.guests and stop_request.guests is not Guests.STAY
+    return (
+        _unplanned(stop_request, check)
+        if facts.moves_guests(stop_request) or (is_unread and is_wanted)
+        else check
+    )
+
+
+def _unplanned(stop_request: StopRequest, check: Check) -> Check:
+    """Make a check final that has kept provd from planning the migrations. No override may drop those."""
+    give_up = (
+        f" To discard its guests instead, {_NO_MIGRATION}." if stop_request.purpose is Purpose.REBUILD else ""
+    )
+    return evolve(check, final=True, guests=(), advice=f"{check.advice}{give_up}".lstrip())
 
 
 def with_last_guests(check: Check, last: Sequence[Guest]) -> Check:
@@ -161,7 +176,7 @@ def _not_moved(stop_request: StopRequest, facts: StopFacts, left: Sequence[Guest
     elif facts.moves_guests(stop_request):
         advice = f"Make sure that provd can log in to {name} over SSH, then check again."
         message = f"provd could not ask {name} whether its guests can migrate."
-        check = unknown("guests", message, str(facts.migrations), advice)
+        return _unplanned(stop_request, unknown("guests", message, str(facts.migrations), advice))
     elif stop_request.purpose is Purpose.REBUILD and not facts.is_online:
         advice = f"Start it, so that they can migrate. If it is dead, replace it instead. {MAY_STAY_OFF}."
         message = f"{name} is offline, and a rebuild would erase the local disks of its guests: {names}."

@@ -23,12 +23,10 @@ from provd.proxmox.read.backups import read_id_rules
 from provd.proxmox.read.cache import once_per_dry_run
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import Run, read_guests
+from provd.proxmox.read_limit import CLUSTER, reading
 
 F = TypeVar("F", bound=StopFacts)
 T = TypeVar("T")
-
-ASK_SECONDS = 30.0
-"""The time limit for one query while an operator waits for the answer."""
 
 
 @frozen(eq=False)
@@ -36,7 +34,6 @@ class StopFactsReader:
     """Reads the facts for stopping a node that are only available over SSH."""
 
     admin: ClusterAdmin
-    seconds: float = ASK_SECONDS
 
     async def add_to(self, facts: F, stop_request: StopRequest) -> F:
         """Return the facts with what the nodes report over SSH, such as guest configurations and votes.
@@ -51,15 +48,16 @@ class StopFactsReader:
         answers: dict[str, Any] = {"configs": {}}
         avoid = node.name if rest.nodes else ""
 
-        async def note(field: str, work: Callable[[], Awaitable[object]]) -> None:
+        async def note(field: str, asked: str, what: str, work: Callable[[], Awaitable[object]]) -> None:
             """Run a query, and keep its result or the reason for its failure under this field."""
-            answers[field] = await self._answer(work)
+            answers[field] = await _answer(asked, what, work)
 
         async def note_places() -> None:
             """Read the guests' configurations, the paths on the nodes, and the answer of Ceph if it runs."""
             if survey.guests and stop_request.discarded is not None:
                 read = partial(self._configs, survey.guests, avoid)
-                await note("configs", partial(once_per_dry_run, ("configs", survey.asked, survey.at), read))
+                read_once = partial(once_per_dry_run, ("configs", survey.asked, survey.at), read)
+                await note("configs", CLUSTER, "the guests' configurations", read_once)
             answers["views"] = await self._views(
                 Places(stop_request, evolve(facts, configs=answers["configs"]))
             )
@@ -79,13 +77,14 @@ class StopFactsReader:
         async with trio.open_nursery() as nursery:
             nursery.start_soon(note_places)
             if avoid:
-                nursery.start_soon(note, "votes", partial(self._votes, avoid))
+                nursery.start_soon(note, "votes", CLUSTER, "its votes", partial(self._votes, avoid))
             if stop_request.purpose is Purpose.RESTART:
-                nursery.start_soon(note, "fencing", partial(self.admin.fencing, node.name))
-            if facts.guests and facts.moves_guests(stop_request):
                 nursery.start_soon(
-                    note, "migrations", partial(self.admin.migrations, node.name, facts.guests)
+                    note, "fencing", CLUSTER, "the state of HA", partial(self.admin.fencing, node.name)
                 )
+            if facts.guests and facts.moves_guests(stop_request):
+                read = partial(self.admin.migrations, node.name, facts.guests)
+                nursery.start_soon(note, "migrations", node.name, "where its guests can migrate", read)
             if (stop_request.erased_disks or stop_request.is_move) and facts.is_online and not facts.contents:
                 nursery.start_soon(note_disks)
         return await self._add_backups(evolve(facts, **answers), stop_request, node.name)
@@ -97,14 +96,14 @@ class StopFactsReader:
         room: dict[str, int | NoAnswer] = {}
 
         def on(name: str) -> Run:
-            return partial(self.admin.ask, name, seconds=self.seconds)
+            return partial(self.admin.ask, name)
 
         async def read_room(storage: str) -> int:
             nodes = {node, plan.reader(storage)}
             return min([await final_backup.read_free_bytes(on(name), name, storage) for name in nodes])
 
         async def note_room(storage: str) -> None:
-            room[storage] = await self._answer(partial(read_room, storage))
+            room[storage] = await _answer(node, f"the free space of {storage}", partial(read_room, storage))
 
         async def read_rules() -> BackupRules:
             excludes = await final_backup.has_exclusions(on(node))
@@ -113,7 +112,7 @@ class StopFactsReader:
         async with trio.open_nursery() as nursery:
             for storage in (name for name, why in plan.objections.items() if not why):
                 nursery.start_soon(note_room, storage)
-            rules = await self._answer(read_rules)
+            rules = await _answer(node, "its backup settings", read_rules)
         return evolve(facts, backup_room=dict(sorted(room.items())), backup_rules=rules)
 
     async def ceph(self, facts: StopFacts, stop_request: StopRequest) -> CephAnswer:
@@ -123,7 +122,9 @@ class StopFactsReader:
             async with self.admin.open_node(facts.name) as session:
                 return await ask_ceph(session.run, stop_request, facts)
 
-        answer = await self._answer(ask) if facts.is_online else NoAnswer(f"{facts.name} is offline")
+        if not facts.is_online:
+            return CephAnswer(objection=f"{facts.name} is offline")
+        answer = await _answer(facts.name, "the state of Ceph", ask)
         return CephAnswer(objection=answer.reason) if isinstance(answer, NoAnswer) else answer
 
     async def _votes(self, avoid: str) -> Votes:
@@ -150,8 +151,8 @@ class StopFactsReader:
                 return replies.parse_view(await session.run(replies.view_command(asked)), asked)
 
         async def note(node: str, asked: Sequence[str]) -> None:
-            read = partial(read_view, node, asked)
-            views[node] = await self._answer(lambda: once_per_dry_run(("view", node, *asked), read))
+            read = partial(once_per_dry_run, ("view", node, *asked), partial(read_view, node, asked))
+            views[node] = await _answer(node, "where the guests have their data", read)
 
         async with trio.open_nursery() as nursery:
             for node in (node.name for node in survey.cluster.nodes if node.online):
@@ -164,11 +165,11 @@ class StopFactsReader:
                     nursery.start_soon(note, node, asked)
         return views
 
-    async def _answer(self, work: Callable[[], Awaitable[T]]) -> T | NoAnswer:
-        """Run a query within the time limit, and return its result, or why it has failed."""
-        with trio.move_on_after(self.seconds):
-            try:
-                return await work()
-            except (ClusterFailed, SshFailed) as exc:
-                return NoAnswer(str(exc))
-        return NoAnswer(f"no response within {self.seconds:.0f} s")
+
+async def _answer(node: str, what: str, work: Callable[[], Awaitable[T]]) -> T | NoAnswer:
+    """Run a query within the time limit, and return its result, or why it has failed."""
+    try:
+        with reading(node, what):
+            return await work()
+    except (ClusterFailed, SshFailed) as exc:
+        return NoAnswer(str(exc))

@@ -14,7 +14,6 @@ from provd.store import hosts
 from provd.store.database import Db
 from provd.system.ssh.ssh_client import Completed
 
-COMMAND_SECONDS = 180.0
 NEXT_NODE_SECONDS = 30.0
 
 
@@ -29,8 +28,8 @@ def register_advice(node: str) -> str:
 
 
 def run_on_node(admin: ClusterAdmin, node: str) -> Run:
-    """Return a function that runs commands on this node, each within `COMMAND_SECONDS`."""
-    return partial(admin.ask, node, seconds=COMMAND_SECONDS)
+    """Return a function that runs commands on this node."""
+    return partial(admin.ask, node)
 
 
 @define(eq=False)
@@ -47,9 +46,9 @@ class AnyNode:
         for node in others:
             with suppress(ClusterFailed, SshFailed):
                 return await self._ask(node, command, stdin, NEXT_NODE_SECONDS)
-        return await self._ask(last, command, stdin, COMMAND_SECONDS)
+        return await self._ask(last, command, stdin)
 
-    async def _ask(self, node: str, command: str, stdin: bytes, seconds: float) -> Completed:
+    async def _ask(self, node: str, command: str, stdin: bytes, seconds: float | None = None) -> Completed:
         """Run a command on a node within the time limit, and remember that this node has answered."""
         done = await self.admin.ask(node, command, stdin, seconds=seconds)
         self._answered = node

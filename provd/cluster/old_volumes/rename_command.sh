@@ -14,7 +14,7 @@ for conf in "${PROVD_ROOT:-}/etc/pve/nodes/$(hostname | cut -d . -f 1)"/*/"$1.co
 done
 
 # shellcheck disable=SC2016
-flock -o "${PROVD_ROOT:-}/var/lock/provd-guest-$1" timeout 120 perl -MPVE::Storage -e '
+flock -o "${PROVD_ROOT:-}/var/lock/provd-guest-$1" perl -MPVE::Storage -e '
     use strict;
     my ($vmid, $volume, $file, $old, $new) = @ARGV;
     # Outside a task, the plugin gives `zfs rename` 5 s. A busy pool needs longer, and renames all the same.

@@ -20,8 +20,8 @@ from provd.proxmox.read.placement.resources import read_free_space
 from provd.proxmox.ssh.shell import shell
 
 _REFIT = files(__package__).joinpath("refit.sh").read_text()
-_GET = 'printf "rows "; timeout 40 pvesh get "$1" --output-format json'
-_CREATED = 'timeout 40 zfs get -Hpr -t filesystem,volume -o name,value creation "$1"'
+_GET = 'printf "rows "; pvesh get "$1" --output-format json'
+_CREATED = 'zfs get -Hpr -t filesystem,volume -o name,value creation "$1"'
 _USB = """\
 for one in "${PROVD_ROOT:-}"/sys/bus/usb/devices/*; do
     [ ! -e "$one/idVendor" ] || echo "${one##*/} $(cat "$one/idVendor"):$(cat "$one/idProduct")"

@@ -67,7 +67,7 @@ class Observations:
     guests: tuple[Guest, ...] | None = None
     """The guests that ran anywhere in the cluster at first."""
     may_restart: tuple[int, ...] = ()
-    """An earlier operation has moved these away, and they may be shut down for their return."""
+    """provd has begun to return these with a restart."""
     awaited: Awaited | None = None
 
 

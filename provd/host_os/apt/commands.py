@@ -11,9 +11,6 @@ from provd.host_os.restore.kernel.drivers import LOADER
 from provd.proxmox.read.node.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
 
-READ_SECONDS = 240.0
-"""apt needs two minutes to give up a repository that does not answer."""
-
 NOT_STARTED = 3
 """The exit status of `log_command` if the run has not begun."""
 LINES_AT_ONCE = 200

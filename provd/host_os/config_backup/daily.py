@@ -35,7 +35,7 @@ from provd.host_os.config_backup.etc_pve.save import (
     read_cluster_files,
     with_cluster_files,
 )
-from provd.host_os.config_backup.read.collect import READ_SECONDS, read_settings
+from provd.host_os.config_backup.read.collect import read_settings
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.tar import Files
@@ -44,6 +44,7 @@ from provd.host_os.restore.preview import shown
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.read.node.machine import describe_command, parse_machine
 from provd.proxmox.read.node.risks import parse_risks, risks_command
+from provd.proxmox.read_limit import reading
 from provd.store import hosts, operations
 from provd.store.background_jobs.deferrals import host_deferral
 from provd.store.background_jobs.registry import ScheduledJob
@@ -125,11 +126,11 @@ class DailyConfigBackups:
                 raise Conflict(f"an operation has changed {host.hostname} meanwhile")
 
         try:
-            with trio.fail_after(READ_SECONDS):
+            with reading(host.hostname, "its configuration"):
                 system, cluster, facts = await read_running_node(self.old_system, host)
-        except (OutsideFailed, trio.TooSlowError) as exc:
+        except OutsideFailed as exc:
             read(require_unchanged)
-            return str(exc) or "it did not answer in time"
+            return str(exc)
         if pinned is None:
             await self._note_address(host, system, began)
         else:

@@ -83,7 +83,7 @@ kind_of() {
 root_devices() {
     source="$(findmnt -nv -o SOURCE /)"
     if [ "$1" = zfs ]; then
-        timeout 30 zpool list -vHP "${source%%/*}" | awk '$1 ~ /^\/dev\// && /ONLINE/ { print $1 }'
+        zpool list -vHP "${source%%/*}" | awk '$1 ~ /^\/dev\// && /ONLINE/ { print $1 }'
     else
         echo "$source"
     fi
@@ -167,7 +167,7 @@ locked_volumes() {
 # The initrd asks only for the key of the root. Other datasets stay locked.
 locked_datasets() {
     [ -e "$r/sys/module/zfs" ] || return 0
-    sets="$(timeout 60 zfs list -H -t filesystem,volume -o name,encryptionroot,keylocation,keystatus,latchset.clevis:jwe)" ||
+    sets="$(zfs list -H -t filesystem,volume -o name,encryptionroot,keylocation,keystatus,latchset.clevis:jwe)" ||
         { echo "unread the encryption of ZFS" && return; }
     printf '%s\n' "$sets" | root="$(findmnt -nv -o SOURCE /)" awk -F '\t' '
         $1 == ENVIRON["root"] { root = $2 }
@@ -258,7 +258,7 @@ pending_sdn() {
     for part in zones vnets controllers; do
         # A pending change is a difference between these two files, and pvesh takes seconds.
         [ -e "$r/etc/pve/sdn/$part.cfg" ] || [ -e "$r/etc/pve/sdn/.running-config" ] || continue
-        listed="$(timeout 30 pvesh get "/cluster/sdn/$part" --pending 1 --output-format json)" || echo "unread the SDN $part"
+        listed="$(pvesh get "/cluster/sdn/$part" --pending 1 --output-format json)" || echo "unread the SDN $part"
         case "$listed" in *'"state":'*) echo "sdn $part" ;; esac
     done
 }

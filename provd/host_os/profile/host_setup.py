@@ -3,13 +3,11 @@
 from collections.abc import Sequence
 from functools import partial
 
-import trio
 from attrs import evolve, frozen
 
 from provd.domain.errors import OutsideFailed, ProfileFailed, ScriptFailed, StoreError
 from provd.domain.hosts import Host, OperationId
 from provd.domain.provisioning.drift import Drift
-from provd.domain.text.wording import duration
 from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.host_os.profile import own_script, steps
 from provd.host_os.profile.apply import HostProfiles
@@ -18,11 +16,10 @@ from provd.host_os.profile.gpu import gpu_step
 from provd.host_os.profile.steps import SetupStep
 from provd.host_os.scripts import Run
 from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.read_limit import reading
 from provd.store.database import Store
 from provd.store.host_os import data_pools, profile_steps
 from provd.system.keys import Seal
-
-COMPARE_SECONDS = 120.0
 
 
 @frozen(kw_only=True)
@@ -102,7 +99,7 @@ class HostSetup:
         results: dict[str, Sequence[Drift]] = {}
         unread = []
         try:
-            with trio.fail_after(COMPARE_SECONDS):
+            with reading(host.hostname, "the settings of its profile"):
                 await self.admin.cluster(None)  # This finds the node's address.
                 async with self.admin.open_node(host.hostname) as session:
                     for step in wanted:
@@ -111,8 +108,8 @@ class HostSetup:
                             results[step.title] = await step.compare(session.run)
                         except ProfileFailed as exc:
                             unread.append(f"{step.title}: {exc}")
-        except (OutsideFailed, trio.TooSlowError) as exc:
-            unread.append(str(exc) or f"no response within {duration(COMPARE_SECONDS)}")
+        except OutsideFailed as exc:
+            unread.append(str(exc))
         has_run = steps.SCRIPT in results and not results[steps.SCRIPT]
         return Comparison(
             differences=[difference for found in results.values() for difference in found],

@@ -134,7 +134,7 @@ _BACK_UP = 'for file; do [ ! -e "$r/$file" ] || cp -p "$r/$file" "$r/$file.provd
 
 # `pvesm status` mounts the storages, which mounts and units can need. The comparison reports what fails.
 _START = """\
-timeout 40 pvesm status >/dev/null 2>&1
+pvesm status >/dev/null 2>&1
 timeout 60 mount -a >&2
 [ $# = 0 ] || timeout 120 systemctl start -- "$@" >&2
 exit 0

@@ -55,8 +55,8 @@ def differences(plan: RestorePlan, new: SystemFiles) -> Differences:
         "pinned kernel": {pinned} - {""} if new.lines("provd/kernel") != [pinned] or kernel != pinned else (),
         "files": [f"/{path}" for path in _different_files(plan, new)],
         f"files to merge with their {OLD_SUFFIX}": [f"/{path}" for path in plan.conflicts(new)],
-        # If corosync did not run on the old system, each broken link of the new one counts.
-        "not compared": (old.names("unread") - {"corosync"}) | new.names("unread"),
+        # What the old system did not report is no difference, because no repair could remove it.
+        "not compared": new.names("unread"),
     }
     return {kind: sorted(map(one_line, names)) for kind, names in missing.items() if names}
 

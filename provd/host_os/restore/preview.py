@@ -112,6 +112,8 @@ def forecast(plan: RestorePlan, release: str, installer_arguments: Sequence[str]
     _add_software(plan, release, installer_arguments, preview)
     _add_packages(plan, release, preview)
     _add_unmeasured(plan, preview)
+    if "disabled-units" in plan.old.names("unread"):
+        preview.lost.append(PreviewItem("which units were disabled, because systemctl did not list them"))
     if plan.old.source == "api":
         _add_unreadable(plan, preview)
     elif "provd/stock" not in plan.old.entries:

@@ -4,7 +4,6 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
-import trio
 from attrs import evolve, frozen
 
 from provd.domain.errors import Invalid, OutsideFailed
@@ -17,8 +16,7 @@ from provd.host_os.profile.current_settings import read_current_settings
 from provd.host_os.scripts import Run
 from provd.provisioning.preflight.address_conflicts import parse_answer, probe_command
 from provd.provisioning.preflight.facts import RebuildFacts
-
-READ_SECONDS = 20.0
+from provd.proxmox.read_limit import reading
 
 
 @frozen
@@ -48,11 +46,11 @@ async def propose_network(reader: SystemReader, facts: RebuildFacts, node: str =
         raise Invalid("the host needs a static address for that")
     taken = {address for other in nodes for address in other.links.values()}
     try:
-        with trio.fail_after(READ_SECONDS):
+        with reading(peer.name, "its network settings"):
             async with reader.admin.open_node(peer.name) as session:
                 interfaces, addresses = await _read_network(session.run, static, taken)
-    except (OutsideFailed, trio.TooSlowError) as exc:
-        raise Invalid(str(exc) or f"no response within {READ_SECONDS:.0f} s") from exc
+    except OutsideFailed as exc:
+        raise Invalid(str(exc)) from exc
     return NetworkProposal(peer.name, interfaces, _message(facts.name, peer.name, interfaces, addresses))
 
 

@@ -41,8 +41,6 @@ from provd.store.cluster import departures, imported_nodes, node_machines
 from provd.store.database import Db
 from provd.store.host_changes import AppState, Change
 
-READ_SECONDS = 45.0
-"""The time limit for reading one node."""
 AT_ONCE = 4
 
 
@@ -123,10 +121,10 @@ class NodeImporter:
             """Read one node within the time limit, or record why it is skipped."""
             try:
                 async with limit:
-                    with trio.fail_after(READ_SECONDS):
+                    with reading(node.name, "its hardware and settings"):
                         readings[node.name] = await self._read(node, unread)
-            except (OutsideFailed, trio.TooSlowError) as exc:
-                skipped[node.name] = str(exc) or f"no response within {READ_SECONDS:.0f} s"
+            except OutsideFailed as exc:
+                skipped[node.name] = str(exc)
 
         async with self._lock:
             if server_type:

@@ -5,8 +5,6 @@ The request has given it the temporary SSH key, so no step needs its password.
 
 from functools import partial
 
-import trio
-
 from provd.baremetal import boot_steps
 from provd.baremetal.boot_steps import manual_install_of
 from provd.cluster.last_node.revival import revival_of
@@ -19,11 +17,10 @@ from provd.operations.step import Step
 from provd.provisioning.hosts.hardware_history import replace_hardware
 from provd.provisioning.manual_install.system import read_system
 from provd.provisioning.rebuild.options import is_manual_install
+from provd.proxmox.read_limit import RETRY_LOGIN_SECONDS, reading
 from provd.store import hosts, steps
 from provd.store.baremetal import identities
 from provd.store.host_changes import Change
-
-READ_SECONDS = 120.0
 
 
 async def _take_over(context: Context) -> str:
@@ -49,11 +46,11 @@ async def _recheck_unused(context: Context, system: ManualInstall) -> str:
     The operation may have waited since its checks.
     """
     try:
-        with trio.fail_after(READ_SECONDS):
+        with reading(context.node, "whether it is unused", silence=RETRY_LOGIN_SECONDS):
             run = partial(context.services.keys.ssh_to(context, system).run_command, context)
             installed = await read_system(run)
-    except (OutsideFailed, trio.TooSlowError) as exc:
-        return str(exc) or "it does not answer over SSH"
+    except OutsideFailed as exc:
+        return str(exc)
     return installed.why_used(continues_revival=system.is_resumed and revival_of(context) is not None)
 
 

@@ -9,7 +9,6 @@ from importlib.resources import files
 from ipaddress import IPv4Address
 from urllib.parse import urlsplit
 
-import trio
 from attrs import evolve, frozen
 
 from provd.config.provisioning import Config
@@ -19,6 +18,7 @@ from provd.domain.hosts import Host, IPAddress, Mac
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.found_guests import FoundGuests
 from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.read_limit import CLUSTER, reading
 from provd.proxmox.ssh.shell import shell
 from provd.store import hosts
 from provd.store.cluster import node_machines
@@ -150,7 +150,10 @@ class AddressConflicts:
         Returns None if neither a node nor provd is in that network.
         """
         if ask_node:
-            with trio.move_on_after(NODE_SECONDS), suppress(ClusterFailed, Invalid):
+            with (
+                suppress(ClusterFailed, Invalid),
+                reading(CLUSTER, f"who has {address}", silence=NODE_SECONDS),
+            ):
                 return parse_answer((await self.admin.run(probe_command(address))).stdout)
         pxe = self.config.pxe
         if address.is_loopback:

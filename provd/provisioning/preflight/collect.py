@@ -1,7 +1,7 @@
 """Collects the facts for a preflight from the database, the configuration and the cluster."""
 
-from collections.abc import Awaitable, Callable, Collection, Sequence
-from contextlib import suppress
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from contextlib import AbstractContextManager, suppress
 from functools import partial
 from typing import Protocol
 
@@ -53,15 +53,13 @@ from provd.proxmox.access import ClusterAccess
 from provd.proxmox.api.client import LoginRefused
 from provd.proxmox.read.node.machine import Machine
 from provd.proxmox.read.node.node_machines import NodeMachines
+from provd.proxmox.read_limit import CLUSTER, SEARCH_SECONDS, ReadTimedOut, planning, reading
 from provd.store import hosts, images, operations, unfinished_steps
 from provd.store.baremetal import boot_consents, hardware, identities
 from provd.store.cluster import nodes as stored_nodes
 from provd.store.database import Db, Store, now
 from provd.store.host_os import data_pools
 from provd.store.images import Image
-
-ASK_SECONDS = 19.0
-"""Time limit for queries to the cluster. What it does not answer is unknown."""
 
 
 class Ask(Protocol):
@@ -107,6 +105,12 @@ class Preflight:
     _other_boot_servers: OtherBootServers | None = None
     _address_conflicts: AddressConflicts | None = None
     _new_node: NewNodeReader | None = None
+    _announce: Callable[[HostId, str], None] = lambda host_id, message: None
+    """Logs which read a plan waits for."""
+
+    def planning(self, host_id: HostId) -> AbstractContextManager[Mapping[str, str]]:
+        """Log the long reads of the block, and yield the messages of those that time out, by node."""
+        return planning(partial(self._announce, host_id))
 
     async def collect(
         self,
@@ -132,77 +136,81 @@ class Preflight:
         None, the configuration decides. `new_cluster` is the name of a cluster that is not planned yet.
         `disks` replace the configured ones, and `future` the stored host. Raises `NotFound`.
         """
-        search = self._other_boot_servers
-        boot_servers = () if search is None or is_move else await search.find()
-        self.stop_facts_reader.admin.forget_logins()
-        host = future or self._store.read(lambda db: hosts.get(db, host_id))
-        before = self._store.read(Away.read)
-        lookup = await self.look_up(host, password)
-        survey = lookup.survey
-        is_still_node = False
-        if self._server_types.is_standalone(host):
-            is_still_node = lookup.node(host.hostname) is not None or self._access.joins(host)
-            survey = None
-        # Read the database last, so that none of its facts is older than the cluster's response.
-        facts = self._store.read(
-            lambda db: self._basic_facts(db, host_id, survey, password, drain, disks, future)
-        )
-        node = facts.cluster_node
-        machine = await self._read_machine(facts, reads_offline_node=reads_offline_node)
-        if machine is not None and not facts.is_online:
-            facts = evolve(facts, old_system=evolve(facts.old_system, answers_offline=True))
-        if machine is not None and machine.layout is not None and machine.identity.has(host.mac):
-            current_host = evolve(facts.host, layout=machine.layout)
-            facts = evolve(
-                facts, host=current_host, plan=plan_or_reason(self._config, facts.server_type, current_host)
+        with self.planning(host_id) as timeouts:
+            search = self._other_boot_servers
+            boot_servers = () if search is None or is_move else await search.find()
+            self.stop_facts_reader.admin.forget_logins()
+            host = future or self._store.read(lambda db: hosts.get(db, host_id))
+            before = self._store.read(Away.read)
+            lookup = await self.look_up(host, password)
+            survey = lookup.survey
+            is_still_node = False
+            if self._server_types.is_standalone(host):
+                is_still_node = lookup.node(host.hostname) is not None or self._access.joins(host)
+                survey = None
+            # Read the database last, so that none of its facts is older than the cluster's response.
+            facts = self._store.read(
+                lambda db: self._basic_facts(db, host_id, survey, password, drain, disks, future)
             )
-        if node is not None and facts.is_running_node and facts.credentials.ssh_key:
-            facts = evolve(
-                facts, old_system=evolve(facts.old_system, risks=await self._reader.risks(node.name))
-            )
-        elif node is not None and node.online:
+            node = facts.cluster_node
+            machine = await self._read_machine(facts, reads_offline_node=reads_offline_node)
+            if machine is not None and not facts.is_online:
+                facts = evolve(facts, old_system=evolve(facts.old_system, answers_offline=True))
+            if machine is not None and machine.layout is not None and machine.identity.has(host.mac):
+                current_host = evolve(facts.host, layout=machine.layout)
+                facts = evolve(
+                    facts,
+                    host=current_host,
+                    plan=plan_or_reason(self._config, facts.server_type, current_host),
+                )
+            if node is not None and facts.is_running_node and facts.credentials.ssh_key:
+                facts = evolve(
+                    facts, old_system=evolve(facts.old_system, risks=await self._reader.risks(node.name))
+                )
+            elif node is not None and node.online:
+                facts = evolve(
+                    facts,
+                    old_system=evolve(
+                        facts.old_system,
+                        listed_backups=await self._reader.backups(node.name, password),
+                        unsaved=await self._reader.owner_data(node.name, password),
+                    ),
+                )
+            default = self._store.read(lambda db: images.default(db, facts.product))
+            planned = self._access.created
+            if planned is not None and not planned.exists and self._access.joins(host):
+                new_cluster = planned.name
             facts = evolve(
                 facts,
+                machine=machine.identity if machine is not None else None,
+                contents=machine.contents if machine is not None else {},
+                lookup=lookup,
+                install_facts=await self.install_facts.read(host, facts.cluster, default, password),
+                away=before | facts.away,
                 old_system=evolve(
                     facts.old_system,
-                    listed_backups=await self._reader.backups(node.name, password),
-                    unsaved=await self._reader.owner_data(node.name, password),
+                    disks_unread=machine.unread if machine is not None else "",
+                    backups=machine.backups if machine is not None else 0,
+                    is_still_node=is_still_node,
+                    unknown_system_address=await self._find_unknown_system(facts, lookup),
+                ),
+                pxe=evolve(facts.pxe, other_boot_servers=boot_servers, power=await self._find_power(host)),
+                choices=evolve(
+                    facts.choices,
+                    restart_guests=restart_guests,
+                    final_backup_plan=final_backup_plan,
+                    keep_entry=keep_entry,
+                    is_move=is_move,
+                    is_addition=is_addition,
+                    new_cluster=new_cluster,
                 ),
             )
-        default = self._store.read(lambda db: images.default(db, facts.product))
-        planned = self._access.created
-        if planned is not None and not planned.exists and self._access.joins(host):
-            new_cluster = planned.name
-        facts = evolve(
-            facts,
-            machine=machine.identity if machine is not None else None,
-            contents=machine.contents if machine is not None else {},
-            lookup=lookup,
-            install_facts=await self.install_facts.read(host, facts.cluster, default, password),
-            away=before | facts.away,
-            old_system=evolve(
-                facts.old_system,
-                disks_unread=machine.unread if machine is not None else "",
-                backups=machine.backups if machine is not None else 0,
-                is_still_node=is_still_node,
-                unknown_system_address=await self._find_unknown_system(facts, lookup),
-            ),
-            pxe=evolve(facts.pxe, other_boot_servers=boot_servers, power=await self._find_power(host)),
-            choices=evolve(
-                facts.choices,
-                restart_guests=restart_guests,
-                final_backup_plan=final_backup_plan,
-                keep_entry=keep_entry,
-                is_move=is_move,
-                is_addition=is_addition,
-                new_cluster=new_cluster,
-            ),
-        )
-        facts = await self.stop_facts_reader.add_to(facts, facts.stop_request)
-        facts = await self._restoration.add_to(facts, restore, password, keep_root_password)
-        if self._new_node is not None:
-            facts = await self._new_node.add_to(facts, password)
-        return await self._with_address_conflicts(facts)
+            facts = await self.stop_facts_reader.add_to(facts, facts.stop_request)
+            facts = await self._restoration.add_to(facts, restore, password, keep_root_password)
+            if self._new_node is not None:
+                facts = await self._new_node.add_to(facts, password)
+            facts = await self._with_address_conflicts(facts)
+        return evolve(facts, timeouts=dict(timeouts))
 
     async def _read_machine(self, facts: RebuildFacts, *, reads_offline_node: bool) -> Machine | None:
         """Read the hardware and disks of the host's node over SSH. None if it is no node, or does not answer.
@@ -306,6 +314,8 @@ class Preflight:
         if machine is not None and known.disks is not None and future is None:
             machine = evolve(machine, disks=known.disks)
         credentials = self._access.credentials
+        if drain is None:  # Only a request insists on migrations in a cluster that does not respond.
+            drain = self._config.proxmox.drain and not isinstance(survey, NoAnswer)
         return RebuildFacts(
             at=now(),
             host=host,
@@ -359,7 +369,7 @@ class Preflight:
             addressing=AddressFacts(
                 others=tuple(_as_other_host(other) for other in hosts.everyone(db) if other.id != host_id)
             ),
-            choices=RebuildChoices(drain=self._config.proxmox.drain if drain is None else drain),
+            choices=RebuildChoices(drain=drain),
         )
 
     async def _find_unknown_system(self, facts: RebuildFacts, lookup: Lookup) -> str:
@@ -409,21 +419,28 @@ class Preflight:
         if not self._access.exists:
             return None
         survey = partial(self._survey, password, node_details=node_details)
-        with trio.move_on_after(ASK_SECONDS):
-            try:
-                return await survey(avoid={host.hostname})
-            except LoginRefused as exc:
-                return NoAnswer(str(exc))
-            except ClusterFailed as exc:
-                failure = str(exc)
-            try:
-                by_itself = await survey()
-            except ClusterFailed:
-                return NoAnswer(failure)
-            with suppress(ClusterFailed):  # the nodes that it has just listed
-                return await survey(avoid={host.hostname})
-            return by_itself
-        return NoAnswer(f"no response within {ASK_SECONDS:.0f} s")
+        try:
+            with reading(CLUSTER, "its nodes and guests", silence=SEARCH_SECONDS):
+                return await _survey_beside(survey, host.hostname)
+        except ReadTimedOut as exc:
+            return NoAnswer(str(exc))
+
+
+async def _survey_beside(survey: Callable[..., Awaitable[Survey]], name: str) -> Survey | NoAnswer:
+    """Read the cluster through another node than `name`, or else through that one."""
+    try:
+        return await survey(avoid={name})
+    except LoginRefused as exc:
+        return NoAnswer(str(exc))
+    except ClusterFailed as exc:
+        failure = str(exc)
+    try:
+        by_itself = await survey()
+    except ClusterFailed:
+        return NoAnswer(failure)
+    with suppress(ClusterFailed):  # the nodes that it has just listed
+        return await survey(avoid={name})
+    return by_itself
 
 
 def _as_other_host(host: Host) -> OtherHost:

@@ -1,6 +1,6 @@
 """Everything that the checks of a preflight need, as one value."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
 
@@ -88,6 +88,9 @@ class RebuildFacts(StopFacts):
     is_machine_confirmed: bool = False
     confirms_new_machines: bool = False
     """Whether the configuration lets only confirmed machines join."""
+
+    timeouts: Mapping[str, str] = Factory(dict)
+    """The message of each read that has reached `deadlines.read`, by node."""
 
     manual_install: ManualSystem | None = None
     """The manual installation that is used, so that provd installs no system itself."""

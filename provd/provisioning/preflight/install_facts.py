@@ -4,7 +4,6 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager, suppress
 from types import MappingProxyType
 
-import trio
 from attrs import evolve, frozen
 
 from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL
@@ -25,10 +24,8 @@ from provd.provisioning.preflight.trial_download import download_here, download_
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands.leave import boot_entry_command
 from provd.proxmox.read.node.firmware import firmware_command, parse_firmware
+from provd.proxmox.read_limit import CLUSTER, SEARCH_SECONDS, ReadTimedOut, reading
 from provd.store.images import Image
-
-PER_NODE_SECONDS = 30.0
-NAMES_SECONDS = 19.0
 
 
 @frozen(kw_only=True)
@@ -87,12 +84,12 @@ class InstallFactsReader:
             async with self._samples(host, None if facts.image_problem else image) as samples:
                 if self.admin.key is None:
                     return evolve(facts, download_error=await download_here(samples[0]) if samples else None)
-                with trio.fail_after(PER_NODE_SECONDS):
+                with reading(node.name, "its network and boot settings"):
                     return await self._read_node(facts, node.name, host, samples)
         except BadImage as exc:
             return evolve(facts, image_problem=f"The image is damaged: {exc}.")
-        except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
-            return evolve(facts, unread=str(exc) or f"no response within {PER_NODE_SECONDS:.0f} s")
+        except (SshFailed, ProfileFailed, ReadTimedOut) as exc:
+            return evolve(facts, unread=str(exc))
 
     def image_problem(self, image: Image | None) -> str:
         """Return what is wrong with the image's files. Empty if nothing is, or no image of provd is used."""
@@ -142,10 +139,10 @@ class InstallFactsReader:
     ) -> Mapping[str, IPAddress] | NoAnswer:
         """Return the addresses of the host names in corosync.conf, or the reason why they are unknown."""
         try:
-            with trio.fail_after(NAMES_SECONDS):
+            with reading(CLUSTER, "the addresses of its nodes", silence=SEARCH_SECONDS):
                 return await resolve_names(self.admin, cluster, host.hostname, password)
-        except (ClusterFailed, trio.TooSlowError) as exc:
-            return NoAnswer(str(exc) or f"no response within {NAMES_SECONDS:.0f} s")
+        except ClusterFailed as exc:
+            return NoAnswer(str(exc))
 
 
 async def _has_boot_entry(run: Run, mac: Mac) -> bool:

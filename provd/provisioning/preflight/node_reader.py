@@ -19,9 +19,7 @@ from provd.proxmox.api.responses import rows
 from provd.proxmox.api.root_shell import read_as_root
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.node.risks import Risks, parse_risks, risks_command
-
-READ_SECONDS = 15.0
-LIST_SECONDS = 90.0
+from provd.proxmox.read_limit import SEARCH_SECONDS, reading
 
 
 @frozen(eq=False)
@@ -34,13 +32,12 @@ class NodeReader:
 
         Returns the reason if that fails. Needs the SSH key.
         """
-        with trio.move_on_after(READ_SECONDS):
-            try:
+        try:
+            with reading(node, "its keys and services"):
                 async with self.admin.open_node(node) as session:
                     return parse_risks(await session.run(risks_command(node)))
-            except (ClusterFailed, SshFailed) as exc:
-                return NoAnswer(str(exc))
-        return NoAnswer(f"no response within {READ_SECONDS:.0f} s")
+        except (ClusterFailed, SshFailed) as exc:
+            return NoAnswer(str(exc))
 
     async def owner_data(self, node: str, password: Secret | None) -> list[PreviewItem] | NoAnswer:
         """List the owner's data on the node's system disks through the API, or return why that failed.
@@ -48,19 +45,16 @@ class NodeReader:
         This is for access without an SSH key, with which provd saves none of it. The API has no call that
         lists files, so this uses its shell.
         """
-        with trio.move_on_after(LIST_SECONDS):
-            try:
+        try:
+            with reading(node, "the data on its system disk"):
                 api = await self.connection.api_client(password)
                 if not api.is_root:
                     return NoAnswer(f"{api.user} may not open its shell")
                 system = await read_settings(partial(read_as_root, api, node=node), Detail.SIZES)
-            except (ClusterFailed, ProfileFailed) as exc:
-                return NoAnswer(str(exc))
-            preview = await trio.to_thread.run_sync(
-                forecast, RestorePlan(system, Restore.CLEAN), system.release
-            )
-            return [item for item in preview.lost if needs_override(item.nature)]
-        return NoAnswer(f"no response within {LIST_SECONDS:.0f} s")
+        except (ClusterFailed, ProfileFailed) as exc:
+            return NoAnswer(str(exc))
+        preview = await trio.to_thread.run_sync(forecast, RestorePlan(system, Restore.CLEAN), system.release)
+        return [item for item in preview.lost if needs_override(item.nature)]
 
     async def backups(self, node: str, password: Secret | None) -> int | NoAnswer:
         """Count the guest backups in the node's storage `local` through the API, or return why that failed.
@@ -68,12 +62,11 @@ class NodeReader:
         This is for access without an SSH key.
         """
         path = f"/nodes/{quote(node, safe='')}/storage/local/content?content=backup"
-        with trio.move_on_after(READ_SECONDS):
-            try:
+        try:
+            with reading(node, "its backups", silence=SEARCH_SECONDS):
                 api = await self.connection.api_client(password)
                 if not api.is_root:  # The API silently omits what a token may not restore.
                     return NoAnswer(f"{api.user} may not see all backups")
                 return len(rows(await api.get(path), f"{api.name}{path}"))
-            except ClusterFailed as exc:
-                return NoAnswer(str(exc))
-        return NoAnswer(f"no response within {READ_SECONDS:.0f} s")
+        except ClusterFailed as exc:
+            return NoAnswer(str(exc))

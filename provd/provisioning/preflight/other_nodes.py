@@ -24,9 +24,10 @@ from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import read_guests
 from provd.proxmox.read.node.settings import read_node_settings
 from provd.proxmox.read.probe import each
+from provd.proxmox.read_limit import CLUSTER, SEARCH_SECONDS, reading
 
-READ_SECONDS = 19.0
-"""The time limit for the guests, and again for the nodes."""
+SSH_SECONDS = 10.0
+"""After this time, the API is asked instead."""
 
 
 @frozen(eq=False)
@@ -53,8 +54,8 @@ class OtherNodesReader:
 
         if not guests:
             return configs
-        with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed):
-            with trio.move_on_after(READ_SECONDS / 2), suppress(ClusterFailed):
+        with suppress(ClusterFailed), reading(CLUSTER, "the guests' configurations"):
+            with trio.move_on_after(SSH_SECONDS), suppress(ClusterFailed):
                 run = partial(self.admin.run, avoid=name)
                 stored = await read_guests(run, "", [guest.vmid for guest in guests])
                 return {guest.vmid: guest.config for guest in stored}
@@ -66,13 +67,12 @@ class OtherNodesReader:
         self, name: str, password: Secret | None
     ) -> Sequence[TrafficNetwork] | NoAnswer:
         """Return the networks that the datacenter's options prescribe, or why they are unknown."""
-        with trio.move_on_after(READ_SECONDS):
-            try:
+        try:
+            with reading(CLUSTER, "its options", silence=SEARCH_SECONDS):
                 api = await self.connection.api_client(password, avoid={name})
                 return await read_traffic_networks(api.get)
-            except ClusterFailed as exc:
-                return NoAnswer(str(exc))
-        return NoAnswer(f"no response within {READ_SECONDS:.0f} s")
+        except ClusterFailed as exc:
+            return NoAnswer(str(exc))
 
     async def read(
         self,
@@ -84,25 +84,23 @@ class OtherNodesReader:
     ) -> OtherNodes:
         """Return the settings of `nodes`, and the bridges that `guests` use. None: those are unknown."""
         settings: dict[str, NodeSettings] = {}
-        silence = f"no response within {READ_SECONDS:.0f} s"
-        unread = {node.name: silence if node.online else "it is offline" for node in nodes}
+        unread = {node.name: "it is offline" for node in nodes if not node.online}
         limit = trio.CapacityLimiter(AT_ONCE)
 
         async def read_node(node: str) -> None:
             async with limit:
                 try:
                     settings[node] = await read_node_settings(api.get, node)
-                    del unread[node]
                 except ClusterFailed as exc:
                     unread[node] = str(exc)
 
         online = [node.name for node in nodes if node.online]
-        with trio.move_on_after(READ_SECONDS):
-            try:
+        try:
+            with reading(CLUSTER, "the settings of its nodes", silence=SEARCH_SECONDS):
                 api = await self.connection.api_client(password, avoid={name})
                 await each(read_node, online)
-            except ClusterFailed as exc:
-                unread |= dict.fromkeys(online, str(exc))
+        except ClusterFailed as exc:
+            unread |= {node: str(exc) for node in online if node not in settings and node not in unread}
         if guests is None or any(guest.node in online and guest.vmid not in configs for guest in guests):
             unread["the bridges of all guests"] = "their configurations did not arrive"
         users = defaultdict[str, list[str]](list)

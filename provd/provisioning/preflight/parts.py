@@ -35,6 +35,7 @@ def build_preflight(
         server_types=core.server_types,
         survey=connection.survey,
         refusal=lambda: core.app_state.authority.refusal,
+        announce=core.app_state.note_slow_read,
         machine_of=admin.machine_of,
         last_guests=connection.last_guests,
         stop_facts_reader=cluster.gate.reader,

@@ -2,18 +2,16 @@
 
 from contextlib import suppress
 
-import trio
-
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreError
 from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.read.collect import Detail
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.provisioning.preflight.fact_groups import Peer
 from provd.provisioning.preflight.facts import RebuildFacts
+from provd.proxmox.read_limit import reading
 from provd.store import hosts
 from provd.store.host_os import config_backup
 
-READ_SECONDS = 19.0
 MOST_OPENED = 3
 """The highest number of configuration backups that are opened."""
 
@@ -32,7 +30,7 @@ async def find_peer(old_system: SystemReader, facts: RebuildFacts, password: Sec
     name = next((node.name for node in facts.rest.nodes if node.online), None)
     if name is None or wanted is None:
         return None
-    with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed, SshFailed, ProfileFailed):
+    with suppress(ClusterFailed, SshFailed, ProfileFailed), reading(name, "its network settings"):
         return Peer(name, await old_system.read(name, password, Detail.FILES))
     return Peer(name, None)
 

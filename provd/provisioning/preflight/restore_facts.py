@@ -33,13 +33,12 @@ from provd.host_os.restore.preview import PreviewItem, RestorePreview, forecast
 from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.peer import find_peer
+from provd.proxmox.read_limit import reading
 from provd.store import operations
 from provd.store.baremetal import disk_selections, installed_systems
 from provd.store.cluster import safeguards
 from provd.store.database import Db
 from provd.store.host_os import config_backup
-
-READ_SECONDS = 45.0
 
 DEBIAN = {"8": "bookworm", "9": "trixie", "10": "forky"}
 """The code name of Debian, by the major release of Proxmox VE."""
@@ -146,15 +145,15 @@ class RestorationReader:
         found = evolve(found, is_last_node=pinned is not None and pinned.facts.revival is not None)
         if facts.cluster_node is not None and facts.is_running_node:
             try:
-                with trio.fail_after(READ_SECONDS):
+                with reading(facts.cluster_node.name, "its configuration"):
                     # A shell that has failed blocks the rebuild already, and must not cost the settings.
                     has_shell = not isinstance(facts.old_system.unsaved, NoAnswer)
                     present = await self.old_system.read(
                         facts.cluster_node.name, password, Detail.SIZES, needs_root_hash=has_shell
                     )
                     found = evolve(found, present=present)
-            except (ClusterFailed, SshFailed, ProfileFailed, trio.TooSlowError) as exc:
-                found = evolve(found, unread=str(exc) or f"no response within {READ_SECONDS:.0f} s")
+            except (ClusterFailed, SshFailed, ProfileFailed) as exc:
+                found = evolve(found, unread=str(exc))
         if pinned is not None and pinned.has_archive and facts.survey is not None:
             try:
                 saved = await self.old_system.open(pinned)

@@ -47,6 +47,7 @@ from provd.provisioning.preflight.checks.joining import (
 from provd.provisioning.preflight.checks.leaving import ceph, only_node, own_machine, replication, workload
 from provd.provisioning.preflight.checks.networking import network, reachability, traffic
 from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.slow_nodes import with_timeouts
 
 CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (
     installation.not_busy,
@@ -289,6 +290,8 @@ def run_checks(facts: RebuildFacts) -> PreflightReport:
         host_id=facts.host.id,
         hostname=facts.name,
         at=facts.at,
-        checks=tuple(with_usb_stick(check, facts) for check in checks.values()),
+        checks=with_timeouts(
+            (with_usb_stick(check, facts) for check in checks.values()), facts.name, facts.timeouts
+        ),
         participle="installed" if facts.is_first_installation else "rebuilt",
     )

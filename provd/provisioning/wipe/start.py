@@ -24,6 +24,7 @@ from provd.provisioning.needs_live_system import LiveImages
 from provd.provisioning.preflight.checks.joining.membership import other_node
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.run import PreflightReport
+from provd.provisioning.preflight.slow_nodes import with_timeouts
 from provd.provisioning.wipe.disks import known_disks
 from provd.provisioning.wipe.options import WipeOptions
 from provd.store import operations
@@ -61,7 +62,8 @@ class WipeStarter:
         It changes nothing.
         """
         host = self.app_state.host(host_id)
-        lookup = await self.preflight.look_up(host, password)
+        with self.preflight.planning(host_id) as timeouts:
+            lookup = await self.preflight.look_up(host, password)
         cluster = _check_cluster(host, lookup)
         if isinstance(lookup.survey, NoAnswer) and not cluster.final:
             cluster = with_last_guests(cluster, self.preflight.last_guests(host.hostname) or ())
@@ -72,7 +74,11 @@ class WipeStarter:
         kept = filter(None, [protected_volumes.erased(copies)])
         checks = (self._check_free(host), self._check_live_system(host), cluster, *kept, _check_disks(disks))
         report = PreflightReport(
-            host_id=host.id, hostname=host.hostname, at=now(), checks=checks, participle="erased"
+            host_id=host.id,
+            hostname=host.hostname,
+            at=now(),
+            checks=with_timeouts(checks, host.hostname, timeouts),
+            participle="erased",
         )
         return report, disks
 

@@ -25,6 +25,7 @@ from provd.domain.text.secrets import Secret
 from provd.proxmox.api.repeats import Interrupted, Retries
 from provd.proxmox.api.responses import parse, parse_rows, read_response, rows, unexpected
 from provd.proxmox.credentials.api_token import ApiToken
+from provd.proxmox.read_limit import note_response, note_silence
 from provd.system.http.http_client import (
     DROPPED,
     AsyncClient,
@@ -358,15 +359,19 @@ class ApiClient:
         Raises `ClusterFailed` if the connection fails, or `CertificateChanged`.
         """
         url = f"https://{self.name}/api2/json{path}"
+        began = trio.current_time()
         try:
-            return await self.client.request(method, url, data=form, headers=self.headers)
+            response = await self.client.request(method, url, data=form, headers=self.headers)
         except ReplyTooLarge as exc:
             raise ClusterFailed(f"provd cannot use {self.name}{path}: {exc}") from exc
         except (HTTPError, InvalidURL) as exc:
             if mismatch := find_mismatch(exc):
                 raise CertificateChanged(self.name, mismatch.expected, mismatch.actual) from exc
+            note_silence(began)
             kind = Interrupted if isinstance(exc, DROPPED) else ClusterFailed
             raise kind(f"cannot connect to the node {self.name}: {describe_failure(exc)}") from exc
+        note_response()
+        return response
 
 
 async def check_certificate(address: str, port: int, fingerprint: str) -> None:

@@ -10,6 +10,7 @@ from base64 import b64decode, b64encode, encodebytes
 from contextlib import suppress
 from functools import partial
 from importlib.resources import files
+from math import inf
 from urllib.parse import quote, urlencode
 
 import trio
@@ -23,7 +24,7 @@ from provd.system.http.websocket import WebSocket, open_websocket
 from provd.system.ssh.ssh_client import Completed
 
 SECONDS = 15.0
-READ_SECONDS = 90.0
+OPEN_SECONDS = 90.0
 AGAIN_SECONDS = 0.5
 ATTEMPTS = 6
 """How often a command is tried. login(1) hangs up its terminal for a moment, and on a busy node, termproxy
@@ -47,12 +48,13 @@ _PACKED = files(__package__).joinpath("packed.sh").read_text()
 async def read_as_root(api: ApiClient, command: str, stdin: bytes = b"", *, node: str = "") -> Completed:
     """Run a long or slow command in a web shell, and return all its output and errors.
 
-    It runs on `node`, or else on the one that serves the API. Raises `ClusterFailed`.
+    It runs on `node`, or else on the one that serves the API. The caller limits the time. Raises
+    `ClusterFailed`.
     """
     if stdin:
         command = f"printf %s {b64encode(stdin).decode()} | base64 -d | {command}"
     packed = encodebytes(gzip.compress(command.encode())).decode()
-    done = await run_as_root(api, shell(_PACKED, packed), READ_SECONDS, node)
+    done = await run_as_root(api, shell(_PACKED, packed), inf, node)
     try:
         stdout, stderr = (b64decode(part, validate=True) for part in done.stdout.split(","))
     except ValueError as exc:
@@ -96,13 +98,14 @@ async def _run_once(api: ApiClient, node: str, command: str, seconds: float) -> 
             raise unexpected(asked, "no ticket for a terminal")
     url = f"https://{api.name}/api2/json{path}/vncwebsocket?{query}"
     try:
-        with trio.fail_after(seconds):
+        with trio.fail_after(min(seconds, OPEN_SECONDS)) as limit:
             async with open_websocket(api.client, url, api.headers) as terminal:
                 await terminal.send(f"{user}:{ticket}\n".encode())
                 await _await_shell(terminal)
+                limit.relative_deadline = seconds
                 return await _run_in(terminal, command)
     except trio.TooSlowError as exc:
-        raise ClusterFailed(f"the shell of {api.name} did not respond within {seconds:.0f} s") from exc
+        raise ClusterFailed(f"the shell of {api.name} did not respond in time") from exc
 
 
 async def _await_shell(terminal: WebSocket) -> None:

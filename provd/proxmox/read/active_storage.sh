@@ -2,19 +2,32 @@
 # Whether the storage $1 may be used. Each use activates it: Proxmox VE mounts it, and creates its directories.
 # A first look changes nothing, so it lists the storages that are active already.
 may_use() {
-    case " ${PROVD_ACTIVE_STORAGES-$1} " in *" $1 "*) return 0 ;; esac
-    is_active_here "$1" && return
-    echo "Proxmox VE does not list the storage '$1' as active" >&2
-    return 1
+    case " ${PROVD_ACTIVE_STORAGES-$1} " in
+        *" $1 "*) ;;
+        *) is_active_here "$1" || { echo "Proxmox VE does not list the storage '$1' as active" >&2 && return 1; } ;;
+    esac
+    ! has_dead_mount "$1" || { echo "the mount of the storage '$1' does not answer" >&2 && return 1; }
 }
+
+storage_option() {
+    awk -v name="$1" -v key="$2" '/^[a-z]/ { own = $2 == name; if (own && key == "type") print $1 }
+        own && $1 == key { print $2 }' "${PROVD_ROOT:-}/etc/pve/storage.cfg" 2>/dev/null
+}
+
+# A listing may take minutes on a slow node. A share whose server is gone would never end it.
+has_dead_mount() (
+    path="$(storage_option "$1" path)"
+    path="${path:-/mnt/pve/$1}"
+    awk -v at="$path/" '$3 ~ /^(nfs|cifs|smb|ceph|fuse)/ && index(at, $2 "/") == 1 { found = 1 } END { exit !found }' \
+        "${PROVD_ROOT:-}/proc/mounts" 2>/dev/null || exit
+    timeout -s KILL 20 stat -f -- "${PROVD_ROOT:-}$path" >/dev/null 2>&1
+    [ $? -ge 124 ]
+)
 
 # pvestatd lists no storage of a node as active while one of them hangs, so this looks at the node itself.
 is_active_here() (
     r="${PROVD_ROOT:-}" storage="$1"
-    option() {
-        awk -v name="$storage" -v key="$1" '/^[a-z]/ { own = $2 == name; if (own && key == "type") print $1 }
-            own && $1 == key { print $2 }' "$r/etc/pve/storage.cfg" 2>/dev/null
-    }
+    option() { storage_option "$storage" "$1"; }
     mounts() { findmnt --raw --noheadings --output TARGET,SOURCE,FSTYPE; }
     # Whether something is mounted at $1, from a source with $2 in its name.
     is_mount_point() {

@@ -27,7 +27,7 @@ _LIST = CONTENT + files(__package__).joinpath("backups.sh").read_text()
 _CONFIG = f"""{MAY_USE}\
 may_use "${{1%%:*}}" || exit
 node="$(hostname | cut -d . -f 1)"
-timeout 40 pvesh get "/nodes/$node/vzdump/extractconfig" --volume "$1" --output-format json
+pvesh get "/nodes/$node/vzdump/extractconfig" --volume "$1" --output-format json
 """
 _NEXT_ID = """\
 file="${PROVD_ROOT:-}/etc/pve/datacenter.cfg"
@@ -167,12 +167,10 @@ async def read_contents(
 ) -> Mapping[ListedBackup, BackupContent]:
     """Read the contents of several backups with one command on `node`.
 
-    Those that it has not reached in time are left out, like unreadable ones: `read_content` tells why.
+    Unreadable ones are left out: `read_content` tells why.
     """
     paths = {backup: f"/nodes/{node}/vzdump/extractconfig?volume={backup.volume}" for backup in listed}
-    answers = Answers.parse(
-        (await run(shell('timeout 40 perl -e "$@"', GET_ALL, *paths.values()))).stdout, node
-    )
+    answers = Answers.parse((await run(shell('perl -e "$@"', GET_ALL, *paths.values()))).stdout, node)
     contents = {}
     for backup, path in paths.items():
         with suppress(ClusterFailed):

@@ -8,7 +8,7 @@ content_of() {
     node="$(hostname | cut -d . -f 1)"
     if [ -e "${PROVD_ROOT:-}/usr/share/perl5/PVE/API2/Storage/Content.pm" ]; then
         # shellcheck disable=SC2016
-        timeout 40 perl -e '
+        perl -e '
             my ($class, $method) = eval {
                 require JSON; require PVE::RPCEnvironment; require PVE::API2::Storage::Content;
                 PVE::RPCEnvironment->setup_default_cli_env();
@@ -20,5 +20,5 @@ content_of() {
         status=$?
         [ "$status" -eq 99 ] || return "$status"
     fi
-    timeout 40 pvesh get "/nodes/$node/storage/$1/content" ${2:+--content "$2"} --output-format json
+    pvesh get "/nodes/$node/storage/$1/content" ${2:+--content "$2"} --output-format json
 }

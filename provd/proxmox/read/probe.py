@@ -17,6 +17,7 @@ from provd.domain.recovery.paused_replication import PausedReplication
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import Run
 from provd.proxmox.read.paths import ApiReader
+from provd.proxmox.read_limit import reading
 from provd.store.database import now
 from provd.store.guests.future_dates import FutureDates
 from provd.system.ssh.ssh_client import Completed
@@ -24,7 +25,6 @@ from provd.system.ssh.ssh_client import Completed
 T = TypeVar("T")
 U = TypeVar("U")
 
-ANSWER_SECONDS = 45.0
 AT_ONCE = 6
 """sshd drops connections while more than ten are logging in."""
 
@@ -159,12 +159,12 @@ class Probe:
         """Run one query on a node with a time limit, and turn a failure into a `NoAnswer`."""
         try:
             async with self._logins[node]:
-                with trio.fail_after(ANSWER_SECONDS):
+                with reading(node, "its guests, storages and backups", is_separate=True):
                     return await read(partial(self.run_on, node))
         except SshFailed as exc:
             return _NotReached(str(exc))
-        except (ClusterFailed, trio.TooSlowError) as exc:
-            return NoAnswer(f"{node}: {str(exc) or 'no response in time'}")
+        except ClusterFailed as exc:
+            return NoAnswer(f"{node}: {exc}")
 
 
 async def each(work: Callable[[T], Awaitable[U]], items: Iterable[T]) -> list[U]:

@@ -6,12 +6,14 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from datetime import datetime
 from typing import TypeVar
 
+import trio
 from attrs import frozen
 
 from provd.domain.activity import Event
 from provd.domain.errors import DeadlinePassed, HostKeyMismatch, SshFailed
 from provd.domain.hosts import IPAddress
 from provd.proxmox.context import OperationContext
+from provd.proxmox.read_limit import note_response, note_silence
 from provd.store.database import now
 from provd.system.keys import KeyPair
 from provd.system.polling import Pauses
@@ -46,6 +48,7 @@ class HostSsh:
         async with AsyncExitStack() as stack:
             pauses = Pauses(RECONNECT_SECONDS)
             while True:
+                note_silence(trio.current_time())
                 connection = connect(str(self.address), self.port, self.user, self.key, self.host_keys)
                 try:
                     session = await stack.enter_async_context(connection)
@@ -63,6 +66,7 @@ class HostSsh:
                 except SshFailed as exc:
                     log.debug("no SSH yet: %s", exc)
                     await pauses.wait()
+            note_response()
             yield session
 
     async def run(self, context: OperationContext, step: Callable[[Session], Awaitable[T]]) -> T:

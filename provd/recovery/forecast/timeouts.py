@@ -11,6 +11,8 @@ from provd.system.ssh.ssh_client import Completed
 
 SLOW_SECONDS = 5.0
 MOST_WAITS = 3
+COMMAND_SECONDS = 120.0
+"""A round has a limit of its own, so no command may take all of `deadlines.read`."""
 
 
 @frozen(eq=False)
@@ -33,9 +35,13 @@ class StorageTimeouts:
             raise ClusterFailed(f"it was not asked, because {len(hung)} other nodes did not answer in time")
         began = trio.current_time()
         try:
-            if (done := await self.run_on(node, command)).exit_status == 0:
+            with trio.fail_after(COMMAND_SECONDS):
+                done = await self.run_on(node, command)
+            if done.exit_status == 0:
                 self._worked.add(command)
             return done
+        except trio.TooSlowError as exc:
+            raise ClusterFailed("no response in time") from exc
         finally:
             if trio.current_time() - began >= SLOW_SECONDS:
                 hung.add(node)

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Sequence
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import HostIdentity
@@ -20,6 +20,7 @@ from provd.operations.runner import Operations
 from provd.provisioning.manual_install.log_in import with_temporary_key
 from provd.provisioning.preflight.checks.joining.storage import adds_storage
 from provd.provisioning.preflight.run import PreflightReport
+from provd.provisioning.preflight.slow_nodes import with_timeouts
 from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.recovery.replace.checks import run_replacement_checks
 from provd.recovery.replace.collect import ReplacementReader
@@ -43,8 +44,10 @@ class ReplaceStarter:
         self, host_id: HostId, request: ReplaceRequest
     ) -> tuple[PreflightReport, ReplacementFacts]:
         """Run the checks without starting anything. Raises `Invalid` and `Conflict`."""
-        facts = await self.reader.collect(host_id, request)
-        return run_replacement_checks(facts), facts
+        with self.reader.preflight.planning(host_id) as timeouts:
+            facts = await self.reader.collect(host_id, request)
+        report = run_replacement_checks(facts)
+        return evolve(report, checks=with_timeouts(report.checks, report.hostname, timeouts)), facts
 
     async def start(self, host_id: HostId, request: ReplaceRequest, by: str) -> Operation:
         """Run the checks, and start the replacement unless one blocks that the request does not override.

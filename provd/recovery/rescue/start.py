@@ -13,7 +13,6 @@ from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation
 from provd.domain.recovery.rescue import GuestChoice, PlannedGuest, RescuePlan, RescueRequest
-from provd.operations.context import ASK_SECONDS
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.proxmox.read import guests
@@ -114,7 +113,7 @@ class Rescues:
         running = []
         with suppress(ClusterFailed, SshFailed):  # The operation refuses the others.
             for guest in await guests.read_guests(admin.run, "", sorted(unlisted)) if unlisted else ():
-                run = partial(admin.ask, guest.node, seconds=ASK_SECONDS)
+                run = partial(admin.ask, guest.node)
                 if await guests.is_running(run, guest.kind, guest.vmid):
                     running.append(GuestProgress(guest.vmid, GuestStage.DONE, guest.node))
         return tuple(running)

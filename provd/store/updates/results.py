@@ -3,6 +3,8 @@
 import json
 from collections.abc import Collection
 
+from attrs import evolve
+
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.updates.observations import Observations
 from provd.domain.updates.results import UpdateResult
@@ -41,6 +43,17 @@ def observations_of(db: Db, operation_id: OperationId) -> Observations | None:
     """Return the observations stored with an operation's result, or None if it is final or missing."""
     row = db.execute("SELECT looks FROM update_results WHERE operation_id = ?", (operation_id,)).fetchone()
     return from_json(row["looks"], Observations) if row and row["looks"] else None
+
+
+def note_restart(db: Db, operation_id: OperationId, vmid: int) -> None:
+    """Record that a guest returns with a restart, which the task log of its home does not show."""
+    if (observed := observations_of(db, operation_id)) is not None:
+        put(
+            db,
+            operation_id,
+            of(db, operation_id),
+            evolve(observed, may_restart=(*observed.may_restart, vmid)),
+        )
 
 
 def left_open(db: Db, host_id: HostId) -> list[OperationId]:

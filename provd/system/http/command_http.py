@@ -107,6 +107,7 @@ class SyncHttpClient:
                 with suppress(ConnectionError, ssl.SSLEOFError):
                     connection.request(method, path, body, {**self._headers, **(headers or {})})
                 connection.sock.settimeout(seconds)
+                _notice_dead_server(connection.sock)
                 response = stack.enter_context(connection.getresponse())
             yield Response(response)
 
@@ -122,6 +123,13 @@ class SyncHttpClient:
             return HTTPConnection(url.hostname, url.port or 80, CONNECT_SECONDS), prefix
         tls = self._tls = self._tls or _tls_context(self._certificate)
         return HTTPSConnection(url.hostname, url.port or 443, timeout=CONNECT_SECONDS, context=tls), prefix
+
+
+def _notice_dead_server(sock: socket.socket) -> None:
+    """Let TCP end a long wait if the server's machine is gone. Linux then needs about 12 minutes."""
+    if sock.family != socket.AF_UNIX and hasattr(socket, "TCP_KEEPIDLE"):
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 60)
 
 
 def _tls_context(certificate: str) -> ssl.SSLContext:

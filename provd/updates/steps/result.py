@@ -2,6 +2,7 @@
 
 from collections.abc import Awaitable, Callable
 from functools import partial
+from math import inf
 from typing import TypeVar
 
 import trio
@@ -23,7 +24,7 @@ from provd.domain.updates.results import NOT_RECORDED, Interruption, UpdateResul
 from provd.host_os.apt.run import update_progress
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
-from provd.store.guests import guests_away
+from provd.proxmox.read_limit import reading
 from provd.store.updates import results
 from provd.system.polling import Pauses
 from provd.updates.result.observe import observe_node
@@ -31,7 +32,6 @@ from provd.updates.steps.packages import INSTALL_UPDATES
 
 T = TypeVar("T")
 
-READ_SECONDS = 60.0
 HURRIED_SECONDS = 8.0
 """The time limit for each reading in a clean-up, for which the operator may be waiting."""
 SETTLE_SECONDS = 30.0
@@ -42,10 +42,12 @@ HA starts a container some time after its migration, and the cluster lists that 
 POLL_SECONDS = 3.0
 
 
-async def _read(context: Context, what: str, ask: Callable[[], Awaitable[T]], seconds: float) -> T | None:
+async def _read(
+    context: Context, what: str, ask: Callable[[], Awaitable[T]], seconds: float = inf
+) -> T | None:
     """Return the result of `ask`. If it fails or times out, log that `what` was not read and return None."""
     try:
-        with trio.fail_after(seconds):
+        with trio.fail_after(seconds), reading(context.node, f"its {what}"):
             return await ask()
     except (OutsideFailed, Refused, trio.TooSlowError) as exc:
         why = str(exc) or "no answer in time"
@@ -53,7 +55,7 @@ async def _read(context: Context, what: str, ask: Callable[[], Awaitable[T]], se
     return None
 
 
-async def _observe(context: Context, seconds: float = READ_SECONDS) -> Observation | None:
+async def _observe(context: Context, seconds: float = inf) -> Observation | None:
     """Read the node's kernel, packages and guest tasks. A failure is logged, and returns None."""
     return await _read(context, "versions", partial(observe_node, context.ask, context.run_name), seconds)
 
@@ -98,14 +100,12 @@ async def _note_state(context: Context) -> str:
     """
     if (first := await _observe(context)) is None:
         return NOT_RECORDED
-    guests = await _read(context, "guests", partial(_guests, context), READ_SECONDS)
-    away = context.store.read(lambda db: guests_away.of(db, context.host_id))
+    guests = await _read(context, "guests", partial(_guests, context))
     observed = Observations(
         node=context.node,
         run_name=context.run_name,
         first=first,
         guests=None if guests is None else tuple(guest for guest in guests if guest.status == "running"),
-        may_restart=tuple(vmid for vmid, may_restart in away.items() if may_restart),
     )
     await _put(context, UpdateResult(), observed)
     return ""
@@ -175,10 +175,10 @@ async def _record(context: Context, *, hurried: bool = False) -> None:
         return
     pauses = Pauses(POLL_SECONDS)
     deadline = trio.current_time() + SETTLE_SECONDS
-    result, observed = await _compare(context, observed, HURRIED_SECONDS if hurried else READ_SECONDS)
+    result, observed = await _compare(context, observed, HURRIED_SECONDS if hurried else inf)
     while not hurried and _may_settle(result, observed) and trio.current_time() < deadline:
         await pauses.wait()
-        result, observed = await _compare(context, observed, READ_SECONDS)
+        result, observed = await _compare(context, observed, inf)
     await _put(context, result, observed if observed.awaited else None)
 
 

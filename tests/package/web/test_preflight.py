@@ -295,7 +295,7 @@ async def test_errors_name_the_field(lab: World, query: str, body: dict[str, Any
 
 async def test_a_node_that_hangs_times_out(lab: World, monkeypatch: pytest.MonkeyPatch) -> None:
     """Its facts are unknown. The other checks are complete."""
-    monkeypatch.setattr("provd.provisioning.preflight.collect.ASK_SECONDS", 0.1)
+    monkeypatch.setattr("provd.provisioning.preflight.collect.SEARCH_SECONDS", 0.1)
     host = await lab.register("pve9")
     parts = lab.parts
 

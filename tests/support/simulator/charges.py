@@ -7,6 +7,8 @@ from math import inf
 from typing import NamedTuple
 from unittest.mock import patch
 
+import trio
+
 from support.simulator import network, ssh
 
 START_SECONDS = 1.75
@@ -14,6 +16,8 @@ START_SECONDS = 1.75
 CORES = 4
 LOGIN_SECONDS = 0.3
 REQUEST_SECONDS = 0.03
+BOOT_SECONDS = 15
+"""From the start of sshd to that of pveproxy."""
 IN_PERL = frozenset(
     {"ha-manager", "pct", "pveceph", "pvecm", "pvesh", "pvesm", "pvesr", "pveum", "qm", "qmrestore", "vzdump"}
 )
@@ -63,3 +67,38 @@ def charged(simulation):
         patch.object(network, "REQUEST_SECONDS", REQUEST_SECONDS),
     ):
         yield starts
+
+
+@contextmanager
+def slowed(simulation, machine, times, *, listing_seconds=0):
+    """One machine needs `times` as long as a real node for each start, login and request, and for its boot.
+
+    Its `pvesm status` takes `listing_seconds` more.
+    """
+    programs = simulation.programs
+    cores = [-inf] * CORES
+    real_costs = {ssh.LOGIN_SECONDS: LOGIN_SECONDS, network.REQUEST_SECONDS: REQUEST_SECONDS}
+
+    def main(root, program, *words, real=programs._main):
+        if str(root) == str(machine.root) and _loads_proxmox(program, words):
+            now = simulation.clock.current_time()
+            cores.sort()
+            end = cores[0] = max(now, cores[0]) + times * START_SECONDS
+            programs.sleep(
+                end - now + (listing_seconds if (program, *words[:1]) == ("pvesm", "status") else 0)
+            )
+        return real(root, program, *words)
+
+    async def delay(seconds, subject, real=simulation.delay):
+        await real(times * real_costs.get(seconds, seconds) if subject == machine.ip else seconds, subject)
+
+    async def before_pveproxy(real=machine.before_pveproxy):
+        await trio.sleep(times * BOOT_SECONDS)
+        await real()
+
+    with (
+        patch.object(programs, "_main", main),
+        patch.object(simulation, "delay", delay),
+        patch.object(machine, "before_pveproxy", before_pveproxy),
+    ):
+        yield

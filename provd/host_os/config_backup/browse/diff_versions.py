@@ -41,6 +41,8 @@ def changes(old: SystemFiles, old_facts: NodeFacts, new: SystemFiles, new_facts:
     after = _inventory(new, new_facts)
     by_kind: dict[str, Collection[str]] = {}
     for title, names in after.items():
+        if title == "disabled units" and not (_has_disabled_units(old) and _has_disabled_units(new)):
+            continue
         by_kind[f"new {title}"] = names - before[title]
         by_kind[f"removed {title}"] = before[title] - names
     by_kind["changed files"] = [
@@ -66,6 +68,11 @@ def lost_essentials(old: SystemFiles, new: SystemFiles) -> list[str]:
         for path in _tracked_files(old) - new.files.keys()
         if topics[path] not in (FileTopic.ADDITIONS, FileTopic.INSTALLATION)
     )
+
+
+def _has_disabled_units(system: SystemFiles) -> bool:
+    """Whether systemctl has listed the disabled units. Otherwise their empty list says nothing."""
+    return "disabled-units" not in system.names("unread")
 
 
 def _tracked_files(system: SystemFiles) -> set[str]:
@@ -119,6 +126,8 @@ def _other_changes(
     """Yield a line for each change of the cluster membership, release, disk layout or machine."""
     if old_facts.membership != new_facts.membership:
         yield "another node ID, number of votes or corosync link"
+    if _has_disabled_units(new) and not _has_disabled_units(old):  # It takes the place of the incomplete one.
+        yield "the disabled units can be read again"
     if old.release != new.release:
         yield f"Debian {one_line(new.release)} instead of {one_line(old.release)}"
     # A replacement of the last node has no other node from which to take its version.

@@ -30,7 +30,6 @@ from provd.host_os.restore.kernel import drivers
 from provd.host_os.scripts import Run
 from provd.proxmox.read.node.roles import FUNCTIONS
 
-READ_SECONDS = 300.0
 LARGEST_PERSONAL_FILE = 1 << 20
 """The limit for a file in /root or /home."""
 REFERENCE_DEPTH = 5

@@ -110,7 +110,7 @@ case "$1" in running | restored)
     ip -o address >"$d/addresses" || echo addresses >>"$d/unread"
     corosync-cfgtool -s >"$d/links" || grep -q LINK "$d/links" || [ ! -e etc/corosync/corosync.conf ] ||
         echo corosync >>"$d/unread"
-    timeout 40 pvesm status >"$d/storages" || echo storages >>"$d/unread"
+    pvesm status >"$d/storages" || echo storages >>"$d/unread"
     ;;
 esac
 

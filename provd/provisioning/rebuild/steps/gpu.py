@@ -2,8 +2,6 @@
 
 from collections.abc import Collection
 
-import trio
-
 from provd.domain.activity import Event, Level
 from provd.domain.baremetal.gpus import GpuReport
 from provd.domain.errors import ProfileFailed
@@ -14,9 +12,9 @@ from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.gpu import Passthrough, read_passthrough
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step
+from provd.proxmox.read_limit import RETRY_LOGIN_SECONDS, ReadTimedOut, reading
 
 NAME = "check_gpu"
-READ_SECONDS = 60.0
 VFIO = "vfio-pci"
 
 
@@ -98,11 +96,10 @@ async def _check_gpu(context: Context) -> str:
     if not access.joins(context.host) or access.credentials.key is None:
         then = f"provd cannot check it again, so run `provd host unfinished {node} --dismiss {NAME}` then"
     try:
-        with trio.fail_after(READ_SECONDS):
+        with reading(node, "its GPUs", silence=RETRY_LOGIN_SECONDS):
             found = await read_passthrough(context.run)
-    except (ProfileFailed, trio.TooSlowError) as exc:
-        reason = str(exc) or "it does not answer"
-        message = f"provd could not read the IOMMU and the GPUs: {reason}. Check the host. {then}"
+    except (ProfileFailed, ReadTimedOut) as exc:
+        message = f"provd could not read the IOMMU and the GPUs: {exc}. Check the host. {then}"
         raise context.incomplete(Event.PROFILE_FAILED, message) from exc
     profile = context.services[HostProfiles].of(context.host)
     wanted = profile.pci_passthrough or ()

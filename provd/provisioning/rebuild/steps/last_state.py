@@ -1,6 +1,5 @@
 """Saves a node with /etc/pve once its guests are off."""
 
-import trio
 from attrs import evolve
 
 from provd.cluster.final_backup.back_up import verify_final_backups
@@ -11,9 +10,9 @@ from provd.domain.errors import ProfileFailed, SshFailed
 from provd.host_os.config_backup.daily import read_running_node
 from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
 from provd.host_os.config_backup.etc_pve.save import cluster_changes, with_cluster_files
-from provd.host_os.config_backup.read.collect import READ_SECONDS
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.operations.context import Context
+from provd.proxmox.read_limit import ReadTimedOut, reading
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
 
@@ -31,10 +30,10 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     old_system = context.services[SystemReader]
     pinned = context.config_backup
     try:
-        with trio.fail_after(READ_SECONDS):
+        with reading(context.node, "its configuration"):
             system, cluster, facts = await read_running_node(old_system, context.host)
-    except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
-        raise _not_saved(context, str(exc) or "it did not answer in time") from exc
+    except (SshFailed, ProfileFailed, ReadTimedOut) as exc:
+        raise _not_saved(context, str(exc)) from exc
     is_whole = pinned is None or pinned.operation_id == context.operation.id
 
     def write(change: Change) -> int:

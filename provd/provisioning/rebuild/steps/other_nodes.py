@@ -6,7 +6,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
 from provd.domain.provisioning.profile import Repositories
 from provd.domain.steps import Idle
-from provd.domain.text.wording import duration, listed
+from provd.domain.text.wording import listed
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.steps import free_repository_step
 from provd.host_os.scripts import SOURCES, run_script
@@ -17,9 +17,8 @@ from provd.provisioning.preflight.other_nodes import OtherNodesReader
 from provd.provisioning.rebuild.options import if_announced
 from provd.provisioning.rebuild.steps.clock import difference_from_cluster
 from provd.proxmox.read.node.settings import read_own_settings
+from provd.proxmox.read_limit import RETRY_LOGIN_SECONDS, reading
 from provd.store.guests import found_guests
-
-COMPARE_SECONDS = 180.0
 
 # Only a system that the owner has installed can have one.
 _SUBSCRIPTION_KEY = "pvesubscription get | grep -o '^key:' || true"
@@ -99,11 +98,10 @@ def _shared_with_others(context: Context) -> list[str]:
 async def _compare(context: Context) -> str:
     """Compare the new node with the others, and return a warning with the differences."""
     try:
-        with trio.fail_after(COMPARE_SECONDS):
+        with reading(context.node, "its settings", silence=RETRY_LOGIN_SECONDS):
             sentences = await _differences(context)
-    except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
-        why = str(exc) or f"no response within {duration(COMPARE_SECONDS)}"
-        sentences = [f"provd could not compare {context.node} with the other nodes: {why}."]
+    except (ClusterFailed, SshFailed) as exc:
+        sentences = [f"provd could not compare {context.node} with the other nodes: {exc}."]
     sentences += _shared_with_others(context)
     for sentence in sentences:
         await context.report(Event.HOST_DIFFERS, sentence, Level.WARNING)

@@ -10,16 +10,14 @@ from provd.domain.cluster.cluster import Storage
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
 from provd.domain.provisioning.local_storage import restriction
 from provd.domain.steps import Idle
-from provd.domain.text.wording import duration, listed
+from provd.domain.text.wording import listed
 from provd.host_os.system_disk import read_volume_group, size, unused_space
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.proxmox.read.cluster import traffic
 from provd.proxmox.read.node.machine import describe_command, parse_machine
 from provd.proxmox.read.paths import BY_API, read_paths
-
-CHECK_SECONDS = 240.0
-"""The time limit for each of the three subjects."""
+from provd.proxmox.read_limit import RETRY_LOGIN_SECONDS, reading
 
 MOUNT_SECONDS = (2, 8, 20, 30)
 """The pauses between attempts to use a storage that works on the other nodes."""
@@ -108,11 +106,10 @@ async def _check(context: Context) -> str:
     sentences = []
     for subject, check in subjects.items():
         try:
-            with trio.fail_after(CHECK_SECONDS):
+            with reading(context.node, f"its {subject}", silence=RETRY_LOGIN_SECONDS):
                 sentences += await check(context)
-        except (ClusterFailed, ProfileFailed, SshFailed, trio.TooSlowError) as exc:
-            why = str(exc) or f"no response within {duration(CHECK_SECONDS)}"
-            sentences.append(f"provd could not check the {subject} of {context.node}: {why}.")
+        except (ClusterFailed, ProfileFailed, SshFailed) as exc:
+            sentences.append(f"provd could not check the {subject} of {context.node}: {exc}.")
     for sentence in sentences:
         await context.report(Event.HOST_DIFFERS, sentence, Level.WARNING)
     return " ".join(sentences)

@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 
 import trio
 from attrs import evolve
@@ -11,7 +12,7 @@ from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import Incomplete, ProfileFailed
 from provd.domain.provisioning.restore import Restore
 from provd.domain.steps import Idle
-from provd.host_os.config_backup.read.collect import READ_SECONDS, Detail, read_settings
+from provd.host_os.config_backup.read.collect import Detail, read_settings
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.profile import steps as profile_steps
 from provd.host_os.profile.apply import HostProfiles, run_profile_steps
@@ -23,7 +24,8 @@ from provd.host_os.restore.preview import forecast, shown
 from provd.host_os.scripts import Run
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step
-from provd.provisioning.rebuild.steps.set_up import ANSWER_SECONDS, cluster_needs_network
+from provd.provisioning.rebuild.steps.set_up import cluster_needs_network
+from provd.proxmox.read_limit import RETRY_LOGIN_SECONDS, ReadTimedOut, reading
 from provd.store.cluster import safeguards
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
@@ -90,7 +92,8 @@ def _restore_step(
 
 async def _apply_sdn(context: Context) -> str:
     """Apply the cluster's SDN configuration on the new node, if there is one."""
-    with trio.move_on_after(ANSWER_SECONDS):  # The step below reports a host that does not answer.
+    # The step below reports a host that does not answer.
+    with suppress(ReadTimedOut), reading(context.node, "whether it has an SDN", silence=RETRY_LOGIN_SECONDS):
         if not await actions.has_sdn(context.run):
             return Idle("the cluster has none")
     advice = "Apply it in Proxmox VE: Datacenter → SDN"
@@ -116,6 +119,9 @@ async def _compare(context: Context) -> str:
         if not missing.keys() & SETTLING:
             break
     result = "restore verified"
+    # If corosync did not run on the old system, each broken link of the new one counts.
+    if unread := plan.old.names("unread") - {"corosync"}:
+        result += f", except for what provd could not read on the old system: {shown(sorted(unread))}"
     level = Level.INFO
     if missing:
         listed = "; ".join(f"{kind}: {shown(names)}" for kind, names in missing.items())
@@ -169,10 +175,10 @@ async def _differences(context: Context, plan: RestorePlan) -> tuple[Differences
     Raises `Incomplete` if it cannot be read.
     """
     try:
-        with trio.fail_after(READ_SECONDS):
+        with reading(context.node, "its configuration", silence=RETRY_LOGIN_SECONDS):
             new = await read_settings(context.run, Detail.RESTORED)
-    except (ProfileFailed, trio.TooSlowError) as exc:
-        result = f"the new system could not be compared with the old one: {str(exc) or 'no answer in time'}"
+    except (ProfileFailed, ReadTimedOut) as exc:
+        result = f"the new system could not be compared with the old one: {exc}"
         raise context.incomplete(Event.SETTINGS_MISSING, result) from exc
     return await trio.to_thread.run_sync(differences, plan, new), new
 

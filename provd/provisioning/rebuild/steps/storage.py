@@ -1,7 +1,5 @@
 """Gives a node the installer's storage for guests back, which its join has dropped."""
 
-import trio
-
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Storage
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
@@ -18,8 +16,7 @@ from provd.host_os.scripts import run_script
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.provisioning.rebuild.options import if_announced
-
-ADD_SECONDS = 120.0
+from provd.proxmox.read_limit import RETRY_LOGIN_SECONDS, reading
 
 
 async def _has_thin_pool(context: Context, storage: Storage) -> bool:
@@ -37,7 +34,7 @@ async def _add_storage(context: Context) -> str:
     node = context.node
     change = None
     try:
-        with trio.fail_after(ADD_SECONDS):
+        with reading(node, "its storages", silence=RETRY_LOGIN_SECONDS):
             filesystem = await run_script(context.run, "findmnt -n -o FSTYPE /")
             if filesystem not in RAIDS:
                 raise ProfileFailed(f"the installer has none for the file system {filesystem!r}")
@@ -52,9 +49,9 @@ async def _add_storage(context: Context) -> str:
                 change = None
             if change:
                 await run_script(context.run, f"{own.probe} && {change.command}")
-    except (ClusterFailed, ProfileFailed, SshFailed, trio.TooSlowError) as exc:
+    except (ClusterFailed, ProfileFailed, SshFailed) as exc:
         by_hand = f". Correct that, and repair the host or run `{change.command}` on it" if change else ""
-        message = f"could not add the storage for guests on {node}: {str(exc) or 'it took too long'}{by_hand}"
+        message = f"could not add the storage for guests on {node}: {exc}{by_hand}"
         raise context.incomplete(Event.PROFILE_FAILED, message) from exc
     for storage in (storage for storage in lacking if storage not in made):
         command = restriction(storage, node, nodes).command

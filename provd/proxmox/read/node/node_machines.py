@@ -18,13 +18,13 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.api.client import check_certificate
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.node.nics import read_nics, read_nics_in_report
+from provd.proxmox.read_limit import reading
 from provd.store import hosts
 from provd.store.baremetal import identities
 from provd.store.cluster import departures, node_machines
 from provd.store.database import Db, Store, now
 
-READ_SECONDS = 30.0
-"""Time limit for reading all nodes."""
+SILENT_SECONDS = 30.0
 SSH_SECONDS = 10.0
 """It leaves time to ask the API instead."""
 REFRESH_SECONDS = 5.0
@@ -87,24 +87,23 @@ class NodeMachines:
 
         async def read(cluster_node: NodeMachine) -> None:
             """Read and store one node's identity, or record why that failed."""
-            reasons[cluster_node.name] = f"no response within {READ_SECONDS:.0f} s"
             try:
                 async with limit:
-                    machine = await self._read(cluster_node, password, quickly=quickly)
+                    with reading(cluster_node.name, "its network cards", silence=SILENT_SECONDS):
+                        machine = await self._read(cluster_node, password, quickly=quickly)
                 await self.store.write(lambda db: _update(db, cluster_node, machine))
             except (ClusterFailed, StoreUnavailable) as exc:
                 reasons[cluster_node.name] = str(exc)
 
-        with trio.move_on_after(READ_SECONDS):
-            async with trio.open_nursery() as nursery:
-                for stored in self.store.read(node_machines.current):
-                    node = cluster.node(stored.name)
-                    if node is None or stored.name.lower() in changing:
-                        continue
-                    if not node.online:
-                        reasons[stored.name] = "it is offline"
-                    elif stored.read_at is None or now() - stored.read_at > READ_AGAIN:
-                        nursery.start_soon(read, stored)
+        async with trio.open_nursery() as nursery:
+            for stored in self.store.read(node_machines.current):
+                node = cluster.node(stored.name)
+                if node is None or stored.name.lower() in changing:
+                    continue
+                if not node.online:
+                    reasons[stored.name] = "it is offline"
+                elif stored.read_at is None or now() - stored.read_at > READ_AGAIN:
+                    nursery.start_soon(read, stored)
         known = {stored.name for stored in self.store.read(node_machines.current) if stored.machine.links}
         return {name: reason for name, reason in reasons.items() if name not in known}
 

@@ -14,13 +14,13 @@ from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Capacity, CpuModel
 from provd.proxmox.read.cache import once_per_dry_run
+from provd.proxmox.read_limit import reading
 from provd.proxmox.ssh.shell import shell
 from provd.system.ssh.ssh_client import Session
 
 OpenNode = Callable[[str], AbstractAsyncContextManager[Session]]
 """Opens an SSH session on the node with that name, like `ClusterAdmin.open_node`."""
 
-ASK_SECONDS = 15.0
 
 RESERVE = 512 << 20
 """Bytes of memory that stay free for the node itself."""
@@ -57,13 +57,12 @@ async def read_capacities(
 
     async def ask(node: str) -> None:
         """Record the node's capacity, or why it could not be read in time."""
-        capacities[node] = NoAnswer("no response")
-        with trio.move_on_after(ASK_SECONDS):
-            try:
+        try:
+            with reading(node, "its free memory and devices"):
                 output = await once_per_dry_run(("capacity", node, command), partial(query, node))
                 capacities[node] = parse_capacity(output, snippets, paths)
-            except (ClusterFailed, SshFailed) as exc:
-                capacities[node] = NoAnswer(str(exc))
+        except (ClusterFailed, SshFailed) as exc:
+            capacities[node] = NoAnswer(str(exc))
 
     async with trio.open_nursery() as nursery:
         for node in nodes:

@@ -22,7 +22,7 @@ _ROOM = f"""{MAY_USE}\
 may_use "$1" || {{ echo "storage []"; exit 0; }}
 node="$(hostname | cut -d . -f 1)"
 printf 'storage '
-timeout 20 pvesh get "/nodes/$node/storage" --storage "$1" --output-format json
+pvesh get "/nodes/$node/storage" --storage "$1" --output-format json
 """
 
 

@@ -49,7 +49,10 @@ async def test_a_changed_deadline_applies_to_a_host_that_waits(tmp_path: Path) -
         with trio.fail_after(TIMEOUT):
             async with trio.open_nursery() as nursery:
                 nursery.start_soon(shorten)
-                with pytest.raises(DeadlinePassed, match="Timed out after 1 s waiting for the host"):
+                with pytest.raises(
+                    DeadlinePassed,
+                    match=r"Timed out after 1 s waiting for the host.*\(`deadlines\.\w+` of its server type\)",
+                ):
                     await wait()
         deadlines.update()  # nobody waits any more
 

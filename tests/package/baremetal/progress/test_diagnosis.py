@@ -152,3 +152,8 @@ async def test_a_boot_loop_keeps_the_advice_of_its_furthest_step(parts, hops, ad
     for hop in [*hops * 5, "discover"]:
         await parts.app_state.note(NewActivity(event=Event(f"boot.{hop}"), message=hop, host_id=host.id))
     assert advice in diagnose(observe(parts.store, host, operation, observed().offer, None)).advice[0]
+
+
+def test_after_the_join_it_names_the_running_step():
+    diagnosis = diagnose(observed(state=State.JOINING, step_after_join="Remove the temporary key"))
+    assert diagnosis.cause == "The host has joined, and provd is at the step “Remove the temporary key”."

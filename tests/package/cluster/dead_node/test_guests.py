@@ -31,7 +31,7 @@ from provd.domain.guests.infrastructure_guests import (
     Service,
 )
 from provd.domain.guests.recovery_options import recovery_of
-from provd.proxmox.read import probe
+from provd.proxmox.read_limit import READ_LIMIT
 
 
 @pytest.mark.parametrize(
@@ -72,8 +72,8 @@ async def test_a_directory_is_shared_if_its_file_system_is(lab, mount, file_syst
     ).recovery_option == recovery_option
 
 
-async def test_a_storage_that_hangs_spoils_no_other_guest(lab, monkeypatch):
-    monkeypatch.setattr(probe, "ANSWER_SECONDS", 15)  # It also limits the storage that answers.
+async def test_a_storage_that_hangs_spoils_no_other_guest(lab):
+    READ_LIMIT.set(15)  # It also limits the storage that answers.
     lab.storages["slow"] = {"type": "nfs", "shared": 1}
     lab.hangs = "slow"
     lab.refuses = "pve1"

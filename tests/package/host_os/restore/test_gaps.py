@@ -9,7 +9,9 @@ from provd.host_os.config_backup.read.collect import read_settings
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.tar import Entry
 from provd.host_os.restore.apt.packages import installed
+from provd.host_os.restore.compare import differences
 from provd.host_os.restore.mounts import mounted
+from provd.host_os.restore.preview import forecast
 
 
 @pytest.mark.parametrize(("program", "fact"), [("ip", "addresses"), ("corosync-cfgtool", "corosync")])
@@ -63,3 +65,15 @@ async def test_the_words_of_the_boot_loader_are_no_changed_kernel_arguments(old)
 
     before = booted_with("vmlinuz initrd=initrd.magic ro nomodeset")
     assert changes(*before, *booted_with("ro")) == ["removed kernel arguments: nomodeset"]
+
+
+async def test_a_list_that_was_not_read_is_no_change_and_is_announced_for_a_restore(old):
+    old.program("systemctl", "echo chrony-wait.service disabled")
+    whole = await read_settings(old.run)
+    old.program("systemctl", "echo Failed >&2; exit 1")
+    partial = await read_settings(old.run)
+    assert changes(whole, NodeFacts(), partial, NodeFacts()) == []
+    assert changes(partial, NodeFacts(), whole, NodeFacts()) == ["the disabled units can be read again"]
+    plan = await old.plan()
+    assert any("which units were disabled" in str(item) for item in forecast(plan, whole.release).lost)
+    assert "not compared" not in differences(plan, whole)

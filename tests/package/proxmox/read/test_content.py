@@ -36,3 +36,12 @@ async def test_a_storage_that_fails_is_not_empty_and_is_asked_once(tmp_path):
     with pytest.raises(ClusterFailed, match="is not online"):
         await read_backups(node.run, "nas", [100])
     assert not any(call.startswith("pvesh") for call in node.calls())
+
+
+async def test_a_share_whose_server_is_gone_is_not_listed(tmp_path):
+    node = node_with(tmp_path, f"[{ROW}]")
+    node.put("proc/mounts", "nas:/backups /mnt/pve/nas nfs4 rw 0 0\n")
+    assert await read_backups(node.run, "nas", [100])
+    node.program("stat", "exit 137")  # What `timeout` returns after it has killed it.
+    with pytest.raises(ClusterFailed, match="mount of the storage 'nas' does not answer"):
+        await read_backups(node.run, "nas", [100])
