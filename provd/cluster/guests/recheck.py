@@ -17,15 +17,13 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.guest_orders import GuestOrder
 from provd.domain.guests.recovery_options import GuestRecovery
-from provd.domain.text.wording import duration
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.operations.context import Context
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guests import Run, StoredGuest
 from provd.proxmox.read.probe import AT_ONCE, ClusterObservation, Probe, run_on
+from provd.proxmox.read_limit import RETRY_LOGIN_SECONDS, reading
 from provd.system.ssh.ssh_client import Completed
-
-COMMAND_SECONDS = 600.0
 
 
 async def run_on_node(context: Context, node: str, command: str) -> Completed:
@@ -133,6 +131,5 @@ class GuestObserver:
     async def _ask(self, node: str, command: str) -> Completed:
         """Run a command on a node, with a time limit and a limit on concurrent logins."""
         async with self._logins[node]:
-            with trio.move_on_after(COMMAND_SECONDS):
+            with reading(node, "its guests, storages and backups", silence=RETRY_LOGIN_SECONDS):
                 return await run_on_node(self.context, node, command)
-        raise ClusterFailed(f"{node} did not answer within {duration(COMMAND_SECONDS)}")

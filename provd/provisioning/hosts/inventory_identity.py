@@ -9,8 +9,6 @@ from provd.store import inventory_outbox
 from provd.store.baremetal import identities
 from provd.store.database import Db, Store
 
-READ_SECONDS = 20.0
-
 
 def hardware_id(db: Db, host: Host, machine: Identity | None) -> str:
     """Return the ID under which the inventory gets a host that runs on `machine`.
@@ -34,7 +32,7 @@ async def read_machine(store: Store, admin: ClusterAdmin, host: Host) -> Identit
     """
     name = host.hostname
     stored = store.read(lambda db: identities.get(db, host.id))
-    running = await admin.machine_of(name, READ_SECONDS)
+    running = await admin.machine_of(name)
     if running is not None and running.identity.links:
         if not running.identity.has(host.mac) or compare(stored.known, running.identity) is Match.OTHER:
             raise Conflict(

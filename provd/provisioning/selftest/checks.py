@@ -204,14 +204,12 @@ class SelftestChecks:
         """Ask the nodes in parallel what they offer a virtual machine, and return a candidate for each."""
         machines = self.machines
         online = [name for name, node in nodes.items() if node.online]
-        offers: dict[str, NodeOffer | NoAnswer] = dict.fromkeys(
-            nodes, NoAnswer(f"no response within {ASK_SECONDS:.0f} s")
-        )
+        offers: dict[str, NodeOffer | NoAnswer] = dict.fromkeys(nodes, NoAnswer("it is offline"))
 
         async def ask(name: str) -> None:
             """Read what one node offers a virtual machine into `offers`, or the reason why that failed."""
             try:
-                offers[name] = parse_offer(await machines.run(name, offer_command(), ASK_SECONDS), name)
+                offers[name] = parse_offer(await machines.run(name, offer_command(), None), name)
             except ClusterFailed as exc:
                 offers[name] = NoAnswer(str(exc))
 

@@ -49,11 +49,11 @@ class SelftestMachines:
     _destroying: trio.Lock = field(init=False, factory=trio.Lock)
 
     async def run(
-        self, node: str, command: str, seconds: float = CREATE_SECONDS
+        self, node: str, command: str, seconds: float | None = CREATE_SECONDS
     ) -> Mapping[str, Sequence[str]]:
         """Run a command on a node over SSH, and return its output lines grouped by their first word.
 
-        Raises `ClusterFailed`.
+        With None as `seconds`, it is limited like a read. Raises `ClusterFailed`.
         """
         try:
             return named_facts(await self.admin.ask(node, command, seconds=seconds))
@@ -80,7 +80,7 @@ class SelftestMachines:
         """
         with suppress(ClusterFailed):
             return "".join(
-                (await self.run(record.test.place.node, watch_command(record.test), ASK_SECONDS))["state"]
+                (await self.run(record.test.place.node, watch_command(record.test), None))["state"]
             )
         return ""
 

@@ -4,10 +4,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 
-import trio
 from attrs import Factory, evolve, frozen
 
-from provd.cluster.drain.migrate import SETTLE_SECONDS
 from provd.cluster.drain.placement import MigrationMode, Placement, plan_return
 from provd.cluster.rescued_guests import storage_route
 from provd.cluster.rescued_guests.devices import ReturnedDevices, returned_devices
@@ -25,6 +23,7 @@ from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.placement.resources import read_free_space
 from provd.proxmox.read.probe import run_on
+from provd.proxmox.read_limit import reading
 
 
 @frozen(kw_only=True)
@@ -108,11 +107,11 @@ class Planner:
         for node in sorted({guest.node for guest in moving} - {self.observation.home.node}):
             there = [guest for guest in moving if guest.node == node]
             try:
-                with trio.fail_after(SETTLE_SECONDS):
+                with reading(node, "where its guests can migrate"):
                     migrations = await self.admin.migrations(node, [self._listed(guest) for guest in there])
                     plans |= self._placed(await self._with_room(migrations), plans)
-            except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
-                why = str(exc).removesuffix(".") or f"{node} does not answer"
+            except (ClusterFailed, SshFailed) as exc:
+                why = str(exc).removesuffix(".")
                 plans |= {guest.vmid: evolve(plans[guest.vmid], obstacle=why) for guest in there}
         return [self.with_restart(self._with_moves(plan)) for plan in plans.values()]
 

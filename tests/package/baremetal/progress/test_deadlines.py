@@ -51,7 +51,7 @@ async def test_a_changed_deadline_applies_to_a_host_that_waits(tmp_path: Path) -
                 nursery.start_soon(shorten)
                 with pytest.raises(
                     DeadlinePassed,
-                    match=r"Timed out after 1 s waiting for the host.*\(`deadlines\.\w+` of its server type\)",
+                    match=r"after 1 s waiting for the host.*`deadlines\.\w+` of its server type",
                 ):
                     await wait()
         deadlines.update()  # nobody waits any more
