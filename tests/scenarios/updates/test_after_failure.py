@@ -16,6 +16,7 @@ from scenarios.cluster.clusters import cluster_with
 from scenarios.recovery.faulty_programs import faulty
 from scenarios.steps.faults import install
 from scenarios.updates.small_clusters import SHUT_DOWN, cluster_of, moments, run, running, with_gpu
+from scenarios.updates.update_results import places, result_of
 from support.daemon.long_waits import skipping_waits
 from support.daemon.world import patch_daemons
 from support.timeouts import TIMEOUT
@@ -120,3 +121,17 @@ async def test_a_repair_returns_no_guest_to_a_node_that_its_update_has_broken(tm
 
         await run(world, f"{path}/repair")
         assert world.cluster.read().guests[0].node == "pve3"
+
+
+async def test_a_guest_that_a_second_attempt_returns_live_was_not_interrupted(tmp_path, monkeypatch):
+    faults = hooked(monkeypatch, tmp_path / "faults")
+    async with cluster_with(tmp_path / "lab", 3, nodes=2) as (world, _, _):
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve3"))
+        (faults / "wait_for_boot").write_text("fail after")
+        await run(world, "/api/hosts/1/restart", {"restart_guests": True}, outcome="failed")
+        assert places(world) != {100: "pve3"}
+        (faults / "wait_for_boot").unlink(missing_ok=True)
+        second = await world.call("POST", "/api/hosts/1/restart", {"restart_guests": True}, expect=202)
+        assert (await world.until_over(second))["outcome"] == "done"
+        assert [guest["interruption"] for guest in (await result_of(world, second))["guests"]] == ["migrated"]
