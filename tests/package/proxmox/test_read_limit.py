@@ -15,8 +15,6 @@ from provd.proxmox.read_limit import (
     reading,
 )
 
-pytestmark = pytest.mark.usefixtures("autojump_clock")
-
 
 async def hang(node="pve1", *, answers=True, dies_after=None, **options):
     with reading(node, "its disks", **options):
@@ -28,7 +26,7 @@ async def hang(node="pve1", *, answers=True, dies_after=None, **options):
         await trio.sleep_forever()
 
 
-async def test_a_node_that_answers_gets_the_limit_and_is_called_slow():
+async def test_a_node_that_answers_gets_the_limit_and_is_called_slow(autojump_clock):
     READ_LIMIT.set(120)
     lines = []
     with (
@@ -42,7 +40,7 @@ async def test_a_node_that_answers_gets_the_limit_and_is_called_slow():
 
 
 @pytest.mark.parametrize(("how", "seconds"), [({"answers": False}, 19), ({"dies_after": 5}, 24)])
-async def test_a_dead_node_is_not_slow(how, seconds):
+async def test_a_dead_node_is_not_slow(autojump_clock, how, seconds):
     lines = []
     with planning(lines.append) as timeouts, pytest.raises(ReadTimedOut, match="no response within 19 s"):
         await hang(silence=19, **how)
@@ -50,7 +48,7 @@ async def test_a_dead_node_is_not_slow(how, seconds):
 
 
 @pytest.mark.parametrize(("watch", "waits"), [(planning, 2), (announcing_reads, 3)])
-async def test_only_a_plan_waits_just_once_for_each_node(watch, waits):
+async def test_only_a_plan_waits_just_once_for_each_node(autojump_clock, watch, waits):
     with watch(lambda _: None):
         for node in ("pve1", "pve1", "pve2"):
             with pytest.raises(ReadTimedOut, match=f"{node} is slow"):
@@ -58,7 +56,7 @@ async def test_only_a_plan_waits_just_once_for_each_node(watch, waits):
     assert trio.current_time() == waits * READ_LIMIT.get()
 
 
-async def test_a_quick_read_is_not_announced():
+async def test_a_quick_read_is_not_announced(autojump_clock):
     lines = []
     with announcing_reads(lines.append), reading("pve1", "its disks"):
         await trio.sleep(1)
@@ -76,7 +74,7 @@ async def test_a_quick_read_is_not_announced():
     ],
     ids=["unneeded", "own", "unread", "other"],
 )
-async def test_nothing_can_be_overridden_after_a_timeout(slow, check, blocks):
+def test_nothing_can_be_overridden_after_a_timeout(slow, check, blocks):
     checks = with_timeouts([check], "pve1", {slow: f"{slow} is slow"})
     assert any(check.blocks for check in checks) is blocks
     assert all(check.final and check.advice != "Log in." for check in checks if check.blocks)

@@ -39,7 +39,7 @@ async def test_slow_disks_do_not_block_a_rebuild_but_hanging_ones_do(tmp_path, s
         assert slow["result"] == "ok", slow["message"]
         hanging = await check_after(3600)
         assert hanging["result"] == "unknown"
-        assert "did not describe its hardware and disks in time" in hanging["message"]
+        assert "has not reported its hardware and disks within 10 min" in hanging["message"]
 
 
 @pytest.mark.simulated
