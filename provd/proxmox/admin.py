@@ -68,7 +68,7 @@ from provd.system.ssh.ssh_client import Completed, Session, connect, learn_host_
 
 LOGIN_SECONDS = 10.0
 """Time limit for the SSH login on one node, before the next one is tried."""
-ONLY_LOGIN_SECONDS = 30.0
+ONLY_LOGIN_SECONDS = 45.0
 """Time limit for the SSH login if no other node can answer instead. A node that needs longer is silent."""
 
 NO_KEY = "provd has no SSH key to the cluster: run `provd cluster connect`"

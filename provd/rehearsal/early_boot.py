@@ -9,7 +9,6 @@ import trio
 from attrs import evolve
 
 from provd.cluster.drain.restart import restart_of
-from provd.cluster.way_back.old_system import PROBE_SECONDS
 from provd.domain.activity import Event
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.errors import ClusterFailed, DeadlinePassed, HostKeyMismatch
@@ -56,7 +55,7 @@ async def _await_early_boot(context: Context) -> bool:
     with trio.move_on_after(reboot.BOOT_SECONDS):
         while not _has_started_installer(context):
             progress = None
-            with suppress(ClusterFailed, HostKeyMismatch), trio.move_on_after(PROBE_SECONDS):
+            with suppress(ClusterFailed, HostKeyMismatch):
                 progress = await restart_of(context).progress()
             if progress is not None and before is not None and progress.boot_id == before.boot_id:
                 return has_waited

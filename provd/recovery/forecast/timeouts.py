@@ -11,7 +11,7 @@ from provd.system.ssh.ssh_client import Completed
 
 SLOW_SECONDS = 5.0
 MOST_WAITS = 3
-COMMAND_SECONDS = 120.0
+COMMAND_SECONDS = 80.0
 """A round has a limit of its own, so no command may take all of `deadlines.read`."""
 
 

@@ -474,12 +474,6 @@ CASES: list[tuple[str, RebuildFacts, Result | str, str]] = [
         BLOCKED,
         "VM 102 (db, running), b",
     ),
-    (
-        "guests",
-        evolve(seen(DRAINED, guests=(guest(),)), migrations=NoAnswer("no route")),
-        UNKNOWN,
-        "no route",
-    ),
     ("guests", seen(DRAINED, guests=(guest(),), ha_maintenance=OTHERS), BLOCKED, "No other node"),
     ("guests", hidden("guests"), UNKNOWN, "the token may not"),
     ("ha", GOOD, OK, ""),
@@ -585,6 +579,13 @@ CASES: list[tuple[str, RebuildFacts, Result | str, str]] = [
     ("rules", seen(ha_rules=(HaRule(id="gpu", kind="rule", nodes=("pve3", "pve1")),)), WARNING, "rule gpu"),
     ("rules", hidden("ha_rules"), UNKNOWN, "the token may not"),
 ]
+
+
+def test_migrations_that_provd_could_not_plan_cannot_be_overridden() -> None:
+    check = found(evolve(seen(DRAINED, guests=(guest(),)), migrations=NoAnswer("no route")), "guests")
+    assert check is not None
+    assert (check.result, check.final, check.evidence) == (UNKNOWN, True, "no route")
+    assert "--no-migrate-guests" in check.advice
 
 
 @pytest.mark.parametrize(("name", "facts", "result", "fact"), CASES)
