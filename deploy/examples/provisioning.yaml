@@ -164,3 +164,5 @@ deadlines:
   #installed: 20m
   #first_boot: 45m
   #joining: 15m
+  # Each read of a node that still answers.
+  #read: 10m

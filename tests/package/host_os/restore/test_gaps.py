@@ -75,5 +75,5 @@ async def test_a_list_that_was_not_read_is_no_change_and_is_announced_for_a_rest
     assert changes(whole, NodeFacts(), partial, NodeFacts()) == []
     assert changes(partial, NodeFacts(), whole, NodeFacts()) == ["the disabled units can be read again"]
     plan = await old.plan()
-    assert any("which units were disabled" in str(item) for item in forecast(plan, whole.release).lost)
+    assert any("Which units were disabled" in str(item) for item in forecast(plan, whole.release).lost)
     assert "not compared" not in differences(plan, whole)
