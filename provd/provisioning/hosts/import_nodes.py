@@ -28,6 +28,7 @@ from provd.provisioning.hosts.defaults import propose_defaults
 from provd.provisioning.hosts.hardware_history import replace_hardware
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import awaits_type, choose_server_type, type_for_nodes
+from provd.proxmox import read_limit
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
@@ -121,7 +122,7 @@ class NodeImporter:
             """Read one node within the time limit, or record why it is skipped."""
             try:
                 async with limit:
-                    with reading(node.name, "its hardware and settings"):
+                    with read_limit.reading(node.name, "its hardware and settings"):
                         readings[node.name] = await self._read(node, unread)
             except OutsideFailed as exc:
                 skipped[node.name] = str(exc)
