@@ -24,7 +24,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
 from provd.domain.operations import Stage
 from provd.domain.text.untrusted_json import one_line
-from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.admin import ONLY_LOGIN_SECONDS, ClusterAdmin
 from provd.proxmox.commands import leave as leave_commands
 from provd.proxmox.context import OperationContext
 from provd.store import holds, unfinished_steps
@@ -113,7 +113,7 @@ class ClusterLeave:
         The caller holds the membership lock. Raises `SshFailed` and `ClusterFailed`.
         """
         await self._ignore_discarded(context)
-        async with self._old_system(context.node) as session:
+        async with self._old_system(context.node, ONLY_LOGIN_SECONDS) as session:
             await _disable_services(context, session, disarm)
             await stop_voting(context, self._admin, session)
 
@@ -173,7 +173,7 @@ class ClusterLeave:
         await self._ignore_discarded(context)
         removed = finished = False
         try:
-            async with self._old_system(context.node) as session:
+            async with self._old_system(context.node, ONLY_LOGIN_SECONDS) as session:
                 await _disable_services(context, session, _disarm)
                 await remove_node(context, self._admin, session)
                 removed = True
@@ -281,7 +281,7 @@ class ClusterLeave:
             )
             return
         try:
-            async with self._old_system(node) as session:
+            async with self._old_system(node, CONNECT_SECONDS) as session:
                 enabled = await session.run(leave_commands.arm_command())
         except SshFailed as exc:
             await context.report(
@@ -297,11 +297,11 @@ class ClusterLeave:
             await context.report(Event.CLUSTER_SERVICES_REMAIN, f"{node}: {ENABLE_SERVICES}", Level.WARNING)
 
     @asynccontextmanager
-    async def _old_system(self, node: str) -> AsyncIterator[Session]:
-        """Open an SSH session on the node's old system. Raises `SshFailed`, also after `CONNECT_SECONDS`."""
+    async def _old_system(self, node: str, seconds: float) -> AsyncIterator[Session]:
+        """Open an SSH session on the node's old system. Raises `SshFailed`, also after `seconds`."""
         async with AsyncExitStack() as stack:
             try:
-                with trio.fail_after(CONNECT_SECONDS):
+                with trio.fail_after(seconds):
                     session = await stack.enter_async_context(self._admin.open_node(node))
             except trio.TooSlowError as exc:
                 raise SshFailed("it does not answer") from exc

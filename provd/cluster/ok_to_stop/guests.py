@@ -146,8 +146,9 @@ def _unread(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
 def _unplanned(stop_request: StopRequest, check: Check) -> Check:
     """Make a check final that has kept provd from planning the migrations. No override may drop those."""
+    can_discard = stop_request.purpose is Purpose.REBUILD and not stop_request.is_move
     give_up = (
-        f" To discard its guests instead, {_NO_MIGRATION}." if stop_request.purpose is Purpose.REBUILD else ""
+        f" To discard its guests instead, rebuild it by itself, and {_NO_MIGRATION}." if can_discard else ""
     )
     return evolve(check, final=True, guests=(), advice=f"{check.advice}{give_up}".lstrip())
 

@@ -82,6 +82,16 @@ NEVER_ADVISED = {
         ("--back-up-guests", "--backup-storage"),
         ("cluster rebuild", *NEW_HOSTS, "host replace", *RESTARTS, "host maintenance", "host remove"),
     ),
+    # Only a rebuild gets this advice, which says to rebuild the node by itself.
+    "--no-migrate-guests": (
+        "cluster rebuild",
+        *NEW_HOSTS,
+        "host replace",
+        "host move",
+        *RESTARTS,
+        "host maintenance",
+        "host remove",
+    ),
     # Only `Purpose.RESTART` gets this advice.
     "--shut-down-guests": (*INSTALLATIONS, "host move", "host maintenance", "host remove"),
     # A rollout and an inspection need stored credentials before any check runs. A new cluster needs none.

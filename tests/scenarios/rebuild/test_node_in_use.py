@@ -61,7 +61,7 @@ def stop_and_miss_probes(target, directory, *, patch):
 def stop_and_miss_login(target, directory, *, patch):
     """After the restart, the node is too slow for the login that disables it."""
     if (directory / "reached").exists():
-        patch.setattr("provd.cluster.leave.leave.CONNECT_SECONDS", 0)
+        patch.setattr("provd.cluster.leave.leave.ONLY_LOGIN_SECONDS", 0)
     stop_before(target, directory, patch=patch)
 
 
