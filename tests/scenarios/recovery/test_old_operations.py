@@ -185,7 +185,7 @@ async def test_the_recovered_provd_knows_each_step_and_the_former_one_changes_no
     await follow(world, advice, "disconnect", "--yes")
     await connect(world)
     await world.call("DELETE", "/api/recovery/others")
-    assert "way back" in (await world.call("POST", f"{path}/rebuild", expect=409))["detail"]
+    assert "system: pve3 is offline" in (await world.call("POST", f"{path}/rebuild", expect=409))["detail"]
     advice = (await world.call("POST", f"{path}/rebuild", {"force": "pve3"}, expect=409))["detail"]
     await follow(world, advice, "keep", "--yes")
     await world.call("POST", f"{path}/rebuild", {"force": "pve3"}, expect=202)
