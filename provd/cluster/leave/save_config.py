@@ -113,7 +113,7 @@ async def _save(context: Context, own: ConfigBackup, settings: SystemFiles) -> s
     saved = f"saved a configuration backup with {len(settings.files)} files"
 
     def write(change: Change) -> None:
-        """Store the files and Ceph services of the backup, pin the one to restore, and log it."""
+        """Store the files and Ceph services of the backup, pin the one to restore, and log it once."""
         config_backup.set_tree(change.db, own.id, tree)
         for backup in (own, source):
             facts = evolve(
@@ -124,7 +124,8 @@ async def _save(context: Context, own: ConfigBackup, settings: SystemFiles) -> s
             )
             config_backup.set_facts(change.db, backup.id, facts)
         config_backup.pin(change.db, context.host_id, source.id)
-        change.note(context.activity(Event.SETTINGS_SAVED, saved))
+        if not own.has_archive:
+            change.note(context.activity(Event.SETTINGS_SAVED, saved))
 
     async with old_system.backup_files.saving(settings) as tree:
         await context.app_state.change(write)
@@ -136,7 +137,8 @@ async def _save(context: Context, own: ConfigBackup, settings: SystemFiles) -> s
         await _pin_instead(context, own, in_use)
         return f"{len(settings.files)} files, and what this system still lacks of the one before"
     older = f"this system is only half restored, so it gets the settings saved on {source.taken_at:%Y-%m-%d}"
-    await context.report(Event.SETTINGS_SAVED, older, Level.WARNING)
+    if not own.has_archive:
+        await context.report(Event.SETTINGS_SAVED, older, Level.WARNING)
     return older
 
 
