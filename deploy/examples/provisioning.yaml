@@ -63,7 +63,7 @@ proxmox:
   # A web directory with the ISOs and their SHA256SUMS. Default: the one of Proxmox.
   #iso_mirror: ""
   # Migrate a node's guests before its rebuild. It is the default for rebuilds that do not set `drain`.
-  #drain: false
+  #drain: true
   # Let the accounts of the cluster sign in to provd. Its root@pam is an administrator.
   #sign_in: true
   # Save the settings of each node daily and after each operation, so that provd can replace a dead one.

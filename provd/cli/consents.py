@@ -58,10 +58,15 @@ def missing_options(report: DryRun, body: Json) -> list[str]:
     return options + [f"--accept-untested {part}" for part in _unaccepted(report, body)]
 
 
-def to_go_on(options: Iterable[str]) -> str:
-    """Return the end of a refusal that names the missing options, or an empty text if there are none."""
+def to_go_on(options: Iterable[str], blockers: Iterable[str] = ()) -> str:
+    """Return the end of a refusal that names the missing options, or an empty text if there are none.
+
+    `blockers` are the checks that block even with them.
+    """
     named = " ".join(options)
-    return f"\nTo go on, add: {named}" if named else ""
+    others = ", ".join(blockers)
+    first = f"resolve what else blocks ({others}), and " if others else ""
+    return f"\nTo go on, {first}add: {named}" if named else ""
 
 
 def ask_consents(report: DryRun, body: Json) -> Json:

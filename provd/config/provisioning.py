@@ -191,7 +191,7 @@ class ProxmoxSection:
     """
     join_fingerprint: Annotated[str, fingerprint] = ""
     """The SHA-256 fingerprint of that node's API certificate. Required with `existing_node`."""
-    drain: bool = False
+    drain: bool = True
     """Migrate a node's guests before its rebuild. It is the default for rebuilds that do not set `drain`."""
     sign_in: bool = True
     """The accounts of the cluster can sign in to provd."""

@@ -148,7 +148,6 @@ class ProvisioningParts:
                 operations,
                 preflight,
                 live_images,
-                drain=config.proxmox.drain,
             ),
             wipe_starter=WipeStarter(
                 app_state=app_state,

@@ -192,9 +192,9 @@ class ClusterAdmin:
         """Return the node that must not be asked about `name`: itself, or none if it is the only one."""
         return name if len(self._connection.known.listed_last()) > 1 else ""
 
-    async def fencing(self, name: str) -> Fencing:
+    async def fencing(self, name: str, password: Secret | None = None) -> Fencing:
         """Return the state of the HA watchdogs for a reboot of the node `name`."""
-        api, ha_reply = await self._connection.reader(avoid={self.node_to_avoid(name)})
+        api, ha_reply = await self._connection.reader(password, avoid={self.node_to_avoid(name)})
         return await read_fencing(api, name, ha_reply)
 
     async def services_on(self, name: str, password: Secret | None) -> list[HaService]:

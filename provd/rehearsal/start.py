@@ -82,7 +82,7 @@ class RehearsalStarter:
     async def _check(
         self, host_id: HostId, request: RehearsalRequest
     ) -> tuple[PreflightReport, RehearsalOptions]:
-        facts = await self.checks.preflight.collect(host_id, None, disks=request.disks)
+        facts = await self.checks.preflight.collect(host_id, None, drain=False, disks=request.disks)
         facts = evolve(facts, choices=evolve(facts.choices, is_rehearsal=True))
         checks = [
             *filter(None, (check(facts) for check in _REQUIRED)),

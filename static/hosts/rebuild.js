@@ -5,11 +5,30 @@ import { showPasswordProblem, wireForm } from "../common/forms.js";
 import { merge } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
 
+// The fields whose change needs another check.
+const CHECKED = ["guests", "restart_guests", "back_up_guests", "backup_storage", "restore", "keep_root_password", "accept_untested", "cluster_password"];
+
+// The request that the form shows. provd decides whatever has no field there.
+function requestOf(form) {
+  const fields = new FormData(form);
+  const box = (name) => form.elements[name]?.checked;
+  return {
+    cluster_password: fields.get("cluster_password") || undefined,
+    drain: fields.has("guests") ? fields.get("guests") === "move" : undefined,
+    restart_guests: box("restart_guests"),
+    back_up_guests: box("back_up_guests"),
+    backup_storage: box("back_up_guests") ? fields.get("backup_storage") ?? undefined : undefined,
+    restore: fields.get("restore") ?? undefined,
+    keep_root_password: box("keep_root_password"),
+    accept_untested: fields.getAll("accept_untested"),
+  };
+}
+
 export function wireRebuild(id) {
   const dialog = byId("rebuild-dialog");
   const path = `/api/hosts/${id}/rebuild`;
+  const blank = byId("rebuild-form").cloneNode(true);
   let checks = 0;
-  let choices = {};
 
   async function check() {
     const mine = ++checks;
@@ -18,9 +37,8 @@ export function wireRebuild(id) {
     byId("rebuild-go").disabled = true;
     setText(byId("verdict"), "Checking…");
     showPasswordProblem(form);
-    const password = form.elements.cluster_password?.value || undefined;
     try {
-      const html = await fragment("POST", `${path}?dry_run=true`, { cluster_password: password, ...choices });
+      const html = await fragment("POST", `${path}?dry_run=true`, requestOf(form));
       // Only the last check counts, in whatever order they end.
       if (mine === checks) merge(form, html);
     } catch (problem) {
@@ -35,8 +53,9 @@ export function wireRebuild(id) {
   // A refresh can move the button into the menu.
   byId("main").addEventListener("click", ({ target }) => {
     if (!target.closest("#open-rebuild")) return;
-    choices = { restore: choices.restore, back_up_guests: byId("rebuild-back-up")?.checked };
-    if (dialog.dataset.drain) Object.assign(choices, { drain: true, restart_guests: true });
+    // No answer of an earlier visit is left.
+    byId("rebuild-form").replaceWith(blank.cloneNode(true));
+    byId("rebuild-title").focus();
     check();
   });
   dialog.addEventListener("click", ({ target }) => target.closest("#check-again") && check());
@@ -53,19 +72,12 @@ export function wireRebuild(id) {
     byId("open-rehearse").click();
   });
   dialog.addEventListener("change", ({ target }) => {
-    if (target.name === "guests") Object.assign(choices, { drain: target.value === "move", restart_guests: target.value === "move" });
-    if (target.name === "restart_guests") choices.restart_guests = target.checked;
     if (target.name === "guests" && byId("rebuild-back-up")) byId("rebuild-back-up").checked = false;
-    if (["guests", "back_up_guests"].includes(target.name)) Object.assign(choices, { back_up_guests: byId("rebuild-back-up")?.checked, backup_storage: undefined });
-    if (target.name === "backup_storage") choices.backup_storage = target.value;
-    if (target.name === "keep_root_password") choices.keep_root_password = target.checked;
-    if (target.name === "restore") choices.restore = target.value;
-    if (target.name === "accept_untested") choices.accept_untested = new FormData(target.form).getAll(target.name);
-    if (["guests", "restart_guests", "back_up_guests", "backup_storage", "restore", "keep_root_password", "accept_untested", "cluster_password"].includes(target.name)) check();
+    if (CHECKED.includes(target.name)) check();
   });
 
-  wireForm("rebuild-form", async ({ cluster_password: password, test_minutes: minutes, trust_first_machine: trust, backup_storage, force }) => {
-    const request = { cluster_password: password || undefined, ...choices, backup_storage, test_minutes: Number(minutes), force };
+  wireForm("rebuild-form", async ({ test_minutes: minutes, trust_first_machine: trust, force }) => {
+    const request = { ...requestOf(byId("rebuild-form")), test_minutes: Number(minutes), force };
     const { overrides, givenUp } = byId("rebuild-confirm").dataset;
     if (force) Object.assign(request, { force_only: overrides.split(","), give_up: JSON.parse(givenUp) });
     const disks = byId("erases")?.dataset.serials.match(/\S+/g) ?? undefined;

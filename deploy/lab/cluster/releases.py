@@ -44,6 +44,11 @@ class Profile:
         return self._since("9.2")
 
     @property
+    def refuses_maintenance(self) -> bool:
+        """A request for HA maintenance fails if HA would ignore it (pve-ha-manager 5.2.7, Helpers.pm)."""
+        return self._since("9.3")
+
+    @property
     def has_guest_identity(self) -> bool:
         """Guests cannot migrate to a node without it (pve-guest-common, GuestIdentity.pm)."""
         return self._since(IDENTITY_SINCE)

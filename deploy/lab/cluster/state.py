@@ -133,6 +133,7 @@ class Volume:
     has_foreign_files: bool = False  # its unprivileged container can list them, but not read them
     restored_bytes: int = 0  # what a restore has taken of its storage
     snapshots: dict[str, float] = Factory(dict)  # Unix times by replication job
+    foreign_snapshots: list[str] = Factory(list)  # the names of those that another tool has made
     snapshot_data: str = ""  # of the newest one; empty: the data with which it was declared
     is_declared: bool = True  # no program has made it, so it has the snapshots of its guest's replicas
 

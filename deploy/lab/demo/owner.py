@@ -21,12 +21,8 @@ from deploy.lab.progress import CannotStart, describe, say, stage
 
 
 def configure(lab: Lab) -> None:
-    """Configure provd for the demo, before its first start.
-
-    A rebuild migrates the guests unless it is told not to.
-    """
+    """Configure provd for the demo, before its first start."""
     document = yaml.safe_load(lab.configuration.read_text())
-    document["proxmox"]["drain"] = True
     secret = b64encode(token_bytes(32)).decode()
     document["notify"] = {"phone": {"webhook": f"http://127.0.0.1:{lab.ports.phone}/", "secret": secret}}
     lab.configuration.write_text(yaml.safe_dump(document, sort_keys=False))

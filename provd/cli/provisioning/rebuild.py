@@ -39,8 +39,14 @@ from provd.cli.provisioning.restore_preview import (
 )
 from provd.cli.provisioning.wipe import discarded_guests_clause
 from provd.cli.words import guest_labels
+from provd.domain.text.labels import check_words
 
 PLACES = {"same": "Same disk", "disk": "New disk", "machine": "New machine"}
+GUEST_OPTIONS = {
+    "drain": "--migrate-guests",
+    "restart_guests": "--restart-guests",
+    "back_up_guests": "--back-up-guests",
+}
 RESTORES = {
     "everything": "Everything: also added packages, users and files",
     "essentials": "Essentials: what the cluster and the guests need",
@@ -64,7 +70,7 @@ def rebuild_options(command: Command) -> Command:
             "--migrate-guests/--no-migrate-guests",
             "drain",
             default=None,
-            help="Migrate a node's guests to other nodes first.",
+            help="Migrate a node's guests to other nodes first. Default: yes, unless proxmox.drain is false.",
         ),
         guests_option,
         back_up_option,
@@ -165,7 +171,7 @@ def rebuild(
     if dry_run and output == "json":
         print_json(report)
     if not _is_possible(report, body, force=force, yes=yes):
-        _refuse(client, path, report, body)
+        _refuse(report, body)
     print_findings([report], verbose)
     way_back = [
         f"{check['message']} {check['advice']}".strip()
@@ -220,9 +226,9 @@ def _change_hardware(host: views.HostView, choices: Json, *, verbose: bool) -> N
 
 
 def _ask_choices(report: views.PreflightView, body: Json, options: Json) -> Json:
-    """Ask whether the guests migrate and what comes back, and return the answers as request fields."""
+    """Ask what comes back, and whether the guests migrate if that is off. Return the request fields."""
     answers: Json = {}
-    if report["guests"] and report.get("can_move_guests") and body["drain"] is None:
+    if "drain" in report.get("missing_options", ()):
         named = ", ".join(guest_labels(report, report.get("guests", ())))
         answers["drain"] = click.confirm(f"Migrate its guests, and bring them back: {named}?", True, err=True)
     if report.get("forecast") and "restore" not in body:
@@ -263,29 +269,16 @@ def _is_possible(report: views.PreflightView, body: Json, *, force: bool, yes: b
     return report["verdict"] != "blocked" or is_forced
 
 
-def _refuse(client: Client, path: str, report: views.PreflightView, body: Json) -> NoReturn:
+def _refuse(report: views.PreflightView, body: Json) -> NoReturn:
     """Raise `Blocked`, with all options that the rebuild lacks. Only without any does it name `--force`."""
-    must_migrate = bool(report["guests"] and report.get("can_move_guests")) and not report["drain"]
-    must_migrate &= body["drain"] is None and any(
-        (check["name"], check["result"]) == ("guests", "blocked") for check in report["checks"]
-    )
-    migrating = (
-        client.post(path, body | {"drain": True}, dry_run="true", returns=views.PreflightView)
-        if must_migrate
-        else report
-    )
-    needs = {
-        "--migrate-guests": must_migrate,
-        "--restart-guests": _lacks_restarts(migrating, body),
-        "--back-up-guests": _lacks_backups(migrating, body),
-    }
-    options = [option for option in needs if needs[option]]
+    options = [GUEST_OPTIONS[field] for field in report.get("missing_options", ())]
     if not options:  # With them, no guest is lost.
         print_summary(losses([report]))
     can_force = report["overridable"] and not _lacks_restarts(report, body)
     advice = " To rebuild it anyway, use --force." if can_force else ""
     options += missing_options(report, body)
-    raise Blocked(report["message"] + (to_go_on(options) or advice), report["checks"])
+    others = [check_words(name) for name in report.get("still_blocked", ())]
+    raise Blocked(report["message"] + (to_go_on(options, others) or advice), report["checks"])
 
 
 def lacks_password(report: views.PreflightView) -> bool:

@@ -146,8 +146,9 @@ class GuestMigration:
             # If a rule holds a service back, HA leaves it where it is.
             free = evolve(found, services={})
             placements = plan_return(free, context.node, by_ha=unchecked)
+            # HA restarts its containers on their way back, as it has on their way out.
             _require_places(
-                [await _apply_objection(objection, move) for move in placements], may_restart=False
+                [await _apply_objection(objection, move) for move in placements], may_restart=True
             )
             unchecked -= {migration.guest.vmid for migration in found.each}
 

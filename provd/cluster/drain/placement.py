@@ -201,9 +201,9 @@ class _Planner:
         if migration.runs and (missing := " and ".join(needs.missing(source, target, live=not shutdown))):
             return Placement(guest, MigrationMode.STAYS, f"{name} lacks {missing}")
         missing = "" if guest.template else " and ".join(needs.missing(source, target, live=False))
-        if not shutdown or (guest.vmid in self._by_ha and guest.kind == "lxc"):
+        if not shutdown:
             return Placement(guest, MigrationMode.MOVES, "", name, missing)
-        if guest.vmid in self._by_ha:
+        if guest.vmid in self._by_ha and guest.kind == "qemu":
             reason = f"HA only migrates it live, but {shutdown}: stop its HA service first"
             return Placement(guest, MigrationMode.STAYS, reason)
         if guest.status in ("paused", "prelaunch", "suspended"):

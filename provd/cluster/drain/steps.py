@@ -1,5 +1,6 @@
 """The steps that put a node into maintenance and migrate its guests away, and that reverse both."""
 
+from collections.abc import Sequence
 from functools import partial
 
 from attrs import evolve
@@ -9,11 +10,13 @@ from provd.cluster.drain.migrate import GuestMigration
 from provd.cluster.drain.version_lag import why_too_old_for
 from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.ok_to_stop.gate import Gate
+from provd.cluster.ok_to_stop.guests import ALLOW_RESTART
 from provd.cluster.rescued_guests.rename_volumes import rename_before_migrating_back
 from provd.domain.activity import Event, Level
-from provd.domain.cluster.cluster import Guest
+from provd.domain.cluster.cluster import Guest, HaService
 from provd.domain.errors import ClusterFailed
 from provd.domain.operations import Guests
+from provd.domain.text.wording import listed
 from provd.operations.context import Context
 from provd.operations.holds import HoldKind, Holds
 from provd.operations.step import Situation, Step
@@ -42,8 +45,27 @@ async def _start_maintenance(context: Context) -> None:
     await context.services[Gate].wait_for_tasks(context)
     await context.services[Gate].require_safe_drain(context)
     services = await context.services.admin.services_on(context.node, context.password)
+    _require_restart_consent(context, services)
     await MAINTENANCE.take(context, {context.node: ", ".join(one.sid for one in services if not one.stays)})
     await context.services[ClusterLeave].drain(context)
+
+
+def _require_restart_consent(context: Context, services: Sequence[HaService]) -> None:
+    """Raise `ClusterFailed` if HA would restart a container without consent.
+
+    The checks do not see one that a task had locked, or that has started since.
+    """
+    if context.departure is None or context.departure.guests is not Guests.MOVE:
+        return
+    discarded = context.safeguards.discarded
+    if containers := [
+        f"CT {service.vmid}"
+        for service in services
+        if service.sid.startswith("ct:") and not service.stays and service.vmid not in discarded
+    ]:
+        raise ClusterFailed(
+            f"HA would restart {listed(containers)} to empty {context.node}.", advice=[ALLOW_RESTART]
+        )
 
 
 async def _involves_ha(context: Context) -> bool:

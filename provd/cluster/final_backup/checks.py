@@ -198,7 +198,14 @@ def _remapped_volumes(plan: BackupPlan) -> Iterator[str]:
 def _with_snapshots(plan: BackupPlan) -> list[str]:
     """Return the labels of the guests that lose their snapshots, or the state that they have saved."""
     lost = [use for guest in plan.guests.via_backup for use in plan.lost(guest)]
-    guests = [guest for guest in plan.backed_up if plan.places.configs[guest.vmid].has_snapshots]
+    found = plan.places.facts.migrations
+    migrations = () if isinstance(found, NoAnswer) else found.each
+    foreign = {migration.guest.vmid for migration in migrations if migration.has_foreign_snapshots}
+    guests = [
+        guest
+        for guest in plan.backed_up
+        if plan.places.configs[guest.vmid].has_snapshots or guest.vmid in foreign
+    ]
     guests += [use.guest for use in lost if use.key == "vmstate"]
     return list(dict.fromkeys(guest.label for guest in guests))
 

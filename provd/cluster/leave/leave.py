@@ -27,6 +27,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.admin import ONLY_LOGIN_SECONDS, ClusterAdmin
 from provd.proxmox.commands import leave as leave_commands
 from provd.proxmox.context import OperationContext
+from provd.proxmox.read.cluster.fencing import Fencing
 from provd.store import holds, unfinished_steps
 from provd.store.cluster import departures, way_back
 from provd.store.host_changes import Change
@@ -64,7 +65,8 @@ class ClusterLeave:
     async def drain(self, context: OperationContext) -> None:
         """Put the node into HA maintenance, and wait until HA has migrated its started services away.
 
-        In a cluster without HA services, it only logs the maintenance. Raises `DeadlinePassed` after an hour.
+        In a cluster without HA services, or while HA is disarmed, it only logs the maintenance. Raises
+        `ClusterFailed` if disarmed HA has services on the node, and `DeadlinePassed` after an hour.
         """
         node = context.node
         reported = ""
@@ -73,6 +75,17 @@ class ClusterLeave:
         if not await self._admin.uses_ha(context.password, avoid=node):
             await context.report(Event.MAINTENANCE_STARTED, f"{node} is in maintenance: it gets no guests")
             await context.report(Event.MAINTENANCE_DRAINED, "HA has no services, so provd leaves it idle")
+            return
+        # HA ignores the request while it is disarmed, and refuses it since Proxmox VE 9.3.
+        if await self._admin.fencing(node, context.password) is Fencing.DISARMED:
+            services = await self._admin.services_on(node, context.password)
+            if any(not service.stays and service.vmid not in discarded for service in services):
+                raise ClusterFailed(
+                    f"HA is disarmed, so it migrates no service away from {node}.",
+                    advice=["Run `ha-manager crm-command arm-ha`."],
+                )
+            await context.report(Event.MAINTENANCE_STARTED, f"{node} is in maintenance: it gets no guests")
+            await context.report(Event.MAINTENANCE_DRAINED, "HA is disarmed, so provd leaves it alone")
             return
         await self._admin.set_maintenance(node, on=True)
         await context.report(

@@ -150,7 +150,7 @@ class StopFacts:
     """The free bytes of the storages that can take final backups."""
     backup_rules: BackupRules | NoAnswer = Factory(lambda: NoAnswer("they were not needed"))
     fencing: Fencing | NoAnswer | None = None
-    """Whether HA is armed. It is only read for a reboot."""
+    """Whether HA is armed. It is only read for a reboot, or if HA has to migrate services."""
     ceph: CephAnswer | None = None
     """The answer of Ceph. None if it was not asked, because the node does not run Ceph or did not answer."""
 

@@ -296,9 +296,6 @@ def ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         if here:
             advice = "" if facts.is_only_node else "To keep their guests, migrate them manually first."
             return warning("ha", stay, evidence, advice)
-        if stop_request.guests is not Guests.STAY and not facts.credentials.ssh_key:
-            message = "Without an SSH key, provd cannot put it into HA maintenance."
-            return warning("ha", f"{name} has no HA services. {message}")
         everywhere = counted(survey.ha_services, "HA service")
         return ok("ha", f"{name} has no HA services.", f"{everywhere} in the cluster")
     if stop_request.is_due:

@@ -78,7 +78,8 @@ class StopFactsReader:
             nursery.start_soon(note_places)
             if avoid:
                 nursery.start_soon(note, "votes", CLUSTER, "its votes", partial(self._votes, avoid))
-            if stop_request.purpose is Purpose.RESTART:
+            has_services = any(facts.is_this_host(service.node) for service in survey.ha_services or ())
+            if stop_request.purpose is Purpose.RESTART or (has_services and facts.moves_guests(stop_request)):
                 nursery.start_soon(
                     note, "fencing", CLUSTER, "the state of HA", partial(self.admin.fencing, node.name)
                 )

@@ -134,6 +134,10 @@ class Migration:
     needs: Needs = Needs()
     copied: Mapping[str, int] = field(factory=dict)
     """Bytes on local storages that are not replicated, by storage."""
+    mirrored: frozenset[str] = frozenset()
+    """The ZFS datasets of which a live migration copies only the present data, without their snapshots."""
+    has_foreign_snapshots: bool = False
+    """Whether one of those has snapshots that Proxmox VE has not made."""
     replicas: frozenset[str] = frozenset()
     """The targets of its replication jobs. If it has any, it can only move to one of them."""
     shutdown: str = ""

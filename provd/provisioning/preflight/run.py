@@ -1,6 +1,7 @@
 """Checks whether a host can be rebuilt, before anything is erased. A pure function of the `RebuildFacts`."""
 
-from collections.abc import Callable, Sequence
+import json
+from collections.abc import Callable, Iterator, Sequence
 from datetime import datetime
 
 from attrs import Factory, evolve, frozen
@@ -169,6 +170,24 @@ JOINING = tuple(check for check in CHECKS if check not in INSTALLING)
 
 
 @frozen(kw_only=True)
+class MissingOptions:
+    """The options that a blocked request lacks, none of which loses anything."""
+
+    names: tuple[str, ...] = ()
+    """The fields that have to be true."""
+    untested: tuple[str, ...] = ()
+    """The parts that `accept_untested` lacks."""
+    remaining: tuple[Check, ...] = ()
+    """The checks that still block with all of them."""
+
+    @property
+    def fields(self) -> str:
+        """The options as the members of a JSON object. Empty if there are none."""
+        fields: dict[str, object] = dict.fromkeys(self.names, True)
+        return json.dumps(fields | ({"accept_untested": self.untested} if self.untested else {}))[1:-1]
+
+
+@frozen(kw_only=True)
 class PreflightReport:
     """The results of all checks before an operation on a host."""
 
@@ -180,6 +199,7 @@ class PreflightReport:
     """The word that completes “The host can be …” in messages."""
     update_preview: UpdatePreview = Factory(UpdatePreview)
     """What an update or a reboot would do."""
+    missing: MissingOptions = MissingOptions()
 
     @property
     def verdict(self) -> Result:
@@ -243,32 +263,45 @@ class PreflightReport:
             risks_last = sorted(checks, key=lambda check: check.needs_consent)
             reasons = " ".join(f"{check.name}: {check.message}" for check in risks_last)
             message = f"{self.hostname} cannot be {self.participle} now. {reasons} {then}".rstrip()
-            raise BlockedByChecks(message, checks, override if self.overridable else "")
+            raise BlockedByChecks(message, checks, override if self.overridable else "", self.missing)
 
 
 class BlockedByChecks(Conflict):
     """Nothing was started because of these `checks`. `override` is the JSON field that overrides them."""
 
-    def __init__(self, message: str, checks: Sequence[Check], override: str = "") -> None:
+    def __init__(
+        self, message: str, checks: Sequence[Check], override: str = "", missing: MissingOptions | None = None
+    ) -> None:
         super().__init__(message)
         self.checks = checks
         self.override = override
+        self.missing = missing or MissingOptions()
 
     def with_advice(self, channel: Channel) -> str:
-        """Return the message with each check's advice after it, and last the override with what it discards.
+        """Return the message with each check's advice after it, and last the fields with which to go on.
 
-        Commands and pages offer the override themselves, and commands print the advice with the checks.
+        Commands and pages offer those themselves, and commands print the advice with the checks.
         """
         sentences = [str(self)]
         for check in () if channel is Channel.COMMAND else self.checks:
             if not any(check.advice in text for text in sentences):
                 before, message, after = sentences[0].partition(f"{check.name}: {check.message}")
                 sentences[0] = f"{before}{message} {check.advice}{after}"
-        if channel is Channel.API and self.override:
-            sentences.append(f"To override the checks instead, send `{self.override}`.")
-            if guests := dict.fromkeys(guest.label for check in self.checks for guest in check.guests):
-                sentences.append(f"That discards {listed(list(guests), 20)}.")
+        if channel is Channel.API:
+            sentences += self._ways_on()
         return in_words_of(channel, " ".join(sentences))
+
+    def _ways_on(self) -> Iterator[str]:
+        """Yield the sentences with the missing options, and with the override unless those are enough."""
+        fields = self.missing.fields
+        checks = self.missing.remaining if fields else self.checks
+        if fields:
+            yield f"To go on, {'resolve the other checks, and ' if checks else ''}send `{fields}`."
+        if self.override and checks and not any(check.final for check in checks):
+            how = "the other checks instead, also" if fields else "the checks instead,"
+            yield f"To override {how} send `{self.override}`."
+            if guests := dict.fromkeys(guest.label for check in checks for guest in check.guests):
+                yield f"That discards {listed(list(guests), 20)}."
 
 
 def run_checks(facts: RebuildFacts) -> PreflightReport:

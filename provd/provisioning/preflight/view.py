@@ -82,6 +82,10 @@ class PreflightView(TypedDict):
     message: str
     overridable: bool
     """All blocked checks can be overridden."""
+    missing_options: Sequence[str]
+    """The fields that the request has to set to true, so that no guest is lost."""
+    still_blocked: Sequence[str]
+    """The checks that block even with those, and with `untested` accepted."""
     erases: Sequence[str]
     """The disks that a rebuild erases, as the configuration names them."""
     disks: Sequence[str]
@@ -103,7 +107,7 @@ class PreflightView(TypedDict):
     restarting: Sequence[str]
     """The guests that must restart to migrate, and need `restart_guests` for that."""
     interrupted: Sequence[str]
-    """All running guests that restart if they migrate, also the containers of HA."""
+    """All running guests that restart if they migrate."""
     sitting_out: Sequence[str]
     """The guests that go through a backup, or that need `back_up_guests` for that."""
     labels: Mapping[str, str]
@@ -151,6 +155,8 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
         "verdict": report.verdict,
         "message": report.message,
         "overridable": report.overridable,
+        "missing_options": report.missing.names,
+        "still_blocked": [check.name for check in report.missing.remaining],
         "erases": erases,
         "disks": [disk.detailed for disk in selection.chosen] or erases,
         "serials": serials if all(serials) else [],

@@ -36,6 +36,7 @@ from provd.provisioning.preflight.checks.networking.network import kept_address
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
+from provd.provisioning.rebuild.missing_options import with_missing_options
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.admin import ClusterAdmin
@@ -55,10 +56,10 @@ class RebuildRequest:
     discard: Annotated[tuple[int, ...] | None, override(rename="give_up")] = None
     """The IDs of the guests that `force` may discard: `given_up` of a dry run. Default: all that block."""
     drain: bool | None = None
-    """Default: as configured."""
+    """Migrate the node's guests away and back. Default: true, unless `proxmox.drain` is false."""
     restart_guests: bool = False
     """Allow provd to shut down guests that cannot migrate live, to move them and to start them again.
-    Containers always restart. provd never forces a guest to stop."""
+    Containers always restart, also those of HA. provd never forces a guest to stop."""
     back_up_guests: bool = False
     """Allow provd to shut down the guests that do not migrate, to back up their volumes that are erased, and
     to restore and start them afterwards."""
@@ -98,8 +99,23 @@ class RebuildStarter:
     async def check(self, host_id: HostId, request: RebuildRequest) -> tuple[PreflightReport, RebuildFacts]:
         """Run the preflight checks of a rebuild without starting it, and return the report and the facts.
 
-        Raises `Invalid`, and `Conflict` if provd cannot test the hardware or the host is being moved.
+        A report that blocks has all options that the request lacks. Raises `Invalid`, and `Conflict` if provd
+        cannot test the hardware or the host is being moved.
         """
+        report, facts = await self._run_checks(host_id, request)
+        return await self._with_missing_options(request, report, facts), facts
+
+    async def _with_missing_options(
+        self, request: RebuildRequest, report: PreflightReport, facts: RebuildFacts
+    ) -> PreflightReport:
+        if not report.blockers:
+            return report
+        reader = self.preflight.stop_facts_reader
+        return await with_missing_options(report, facts, reader, may_drain=request.drain is not False)
+
+    async def _run_checks(
+        self, host_id: HostId, request: RebuildRequest
+    ) -> tuple[PreflightReport, RebuildFacts]:
         if not 0 <= request.test_minutes <= LONGEST_TEST_MINUTES:
             raise Invalid(f"must be between 0 and {LONGEST_TEST_MINUTES}", "test_minutes")
         if request.test_minutes:
@@ -150,9 +166,11 @@ class RebuildStarter:
                 "`provd cluster connect` once",
                 "cluster_password",
             )
-        report, facts = await self.check(host_id, request)
+        report, facts = await self._run_checks(host_id, request)
         if in_rollout:
             await self._require_same_system(facts)
+        elif request.force is None:
+            report = await self._with_missing_options(request, report, facts)
         unseen = _has_unseen_blocker(request, report)
         report.raise_if_blocked(
             forced=request.force is not None and not unseen,
@@ -186,7 +204,7 @@ class RebuildStarter:
 
     async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, RebuildFacts]:
         """Run the preflight checks for one node of a rollout, with the rollout's options."""
-        return await self.check(host_id, _node_request(options))
+        return await self._run_checks(host_id, _node_request(options))
 
     async def start_node(self, host_id: HostId, by: str, options: Rollout) -> Operation:
         """Start the rebuild of one node of a rollout, with the rollout's options."""

@@ -8,7 +8,7 @@ sees it offline.
 from contextlib import suppress
 
 import trio
-from attrs import evolve, field, frozen
+from attrs import evolve, frozen
 
 from provd.cluster.ok_to_stop import conditions, protected_volumes
 from provd.cluster.ok_to_stop.facts import Purpose, StopRequest
@@ -43,7 +43,6 @@ class DecommissionStarter:
     _operations: Operations
     _preflight: Preflight
     _live_images: LiveImages
-    _drain: bool = field(kw_only=True)
 
     async def is_node(self, host: Host) -> bool:
         """Whether the cluster lists the host; if it does not answer in time, whether it did last time."""
@@ -78,12 +77,12 @@ class DecommissionStarter:
         if isinstance(survey, NoAnswer):
             raise ClusterFailed(f"provd cannot ask the cluster: {survey}")
         _check_machine(host, await self._preflight.recognize(host, survey, password), wipe=wipe)
-        options = OperationOptions(cluster_node=node, drain=self._drain)
+        options = OperationOptions(cluster_node=node)
         if wipe:
             instead = "Or remove it without erasing its disks."
             self._app_state.store.read(lambda db: self._live_images.require(db, host, instead))
             disks = self._app_state.store.read(lambda db: known_disks(db, host.id))
-            options = WipeOptions(cluster_node=node, drain=self._drain, disks=disks)
+            options = WipeOptions(cluster_node=node, disks=disks)
         if survey is None or node is None:
             if wipe:
                 copies = protected_volumes.copies_on(host.hostname, survey, facts.away)
@@ -107,7 +106,7 @@ class DecommissionStarter:
         )
         if blockers := [check for check in checks if check.blocks]:
             raise Conflict(" ".join(map(conditions.explained, blockers)))
-        drain = self._drain or stop_request.guests is Guests.MOVE
+        drain = stop_request.guests is Guests.MOVE
         wanted = Safeguards(no_guests=keeps_guests)
         return evolve(options, drain=drain, guests=stop_request.guests, safeguards=wanted), survey
 

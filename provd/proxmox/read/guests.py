@@ -39,6 +39,11 @@ listed="$(zfs list -H -t snapshot -o name)" || exit
 printf '%s\\n' "$listed" | grep -F @__replicate_ || :
 """
 
+_FOREIGN_SNAPSHOTS = """\
+listed="$(zfs list -H -t snapshot -o name)" || exit
+printf '%s\\n' "$listed" | grep -vE '@__(replicate_|migration__|base__)' | cut -d @ -f 1 | uniq
+"""
+
 _LOGICAL_SIZES = "zfs list -Hp -t filesystem -o name,logicalreferenced"
 
 _ABSENT = files(__package__).joinpath("absent.sh").read_text()
@@ -254,6 +259,11 @@ async def read_replicas(run: Run) -> Mapping[str, datetime]:
 async def read_jobs_with_snapshots(run: Run) -> set[str]:
     """Return the IDs of the replication jobs that have a ZFS snapshot on the node."""
     return set(re.findall(r"@__replicate_([0-9-]+)_", await output_of(run, shell(_REPLICAS))))
+
+
+async def read_datasets_with_snapshots(run: Run) -> set[str]:
+    """Return the node's ZFS datasets that have other snapshots than those of Proxmox VE's own transfers."""
+    return set((await output_of(run, shell(_FOREIGN_SNAPSHOTS))).splitlines())
 
 
 async def read_logical_sizes(run: Run) -> Mapping[str, int]:

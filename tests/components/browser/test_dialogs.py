@@ -12,6 +12,41 @@ def is_valid(dialog):
     return dialog.locator("form").evaluate("form => form.checkValidity()")
 
 
+def test_the_rebuild_dialog_sends_what_it_shows(tmp_path, visit):
+    """That is also so after it was closed with other choices."""
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
+        lab.start()
+        machine = lab.world.node_machine(3)
+        host = lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
+        page = visit(lab)
+        open_page(page, f"/hosts/{host['id']}")
+        go = page.locator("#rebuild-go")
+        restore = page.locator("#rebuild-restore")
+        keep_password = page.locator("#rebuild-root")
+
+        open_rebuild(page)
+        expect(go).to_be_enabled()
+        keep_password.uncheck()
+        expect(page.locator("#rebuild-root-note")).to_be_visible()
+        page.locator("#restoration > summary").click()
+        restore.select_option("clean")
+        expect(keep_password).to_have_count(0)
+        page.keyboard.press("Escape")
+        open_rebuild(page)
+        expect(go).to_be_enabled()
+
+        expect(restore).to_have_value("everything")
+        expect(keep_password).to_be_checked()
+        page.get_by_label("To erase, type pve3").fill("pve3")
+        with page.expect_request(f"**/api/hosts/{host['id']}/rebuild") as sent:
+            go.click()
+        request = sent.value.post_data_json
+        assert (request["restore"], request["keep_root_password"]) == ("everything", True)
+        assert "restart_guests" not in request  # No guest needs that box.
+        page.wait_for_url("**/ops/*")
+
+
 def test_a_node_loses_nothing_by_default(tmp_path, visit, browser_errors):
     browser_errors.announce("status of 422")
     with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:

@@ -123,7 +123,6 @@ def test_rebuilds_several_hosts(lab: Homelab, page: Page) -> None:
 
 def test_several_nodes_show_their_disks_and_the_real_obstacle(tmp_path, visit, screenshots) -> None:
     with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
-        lab.world.configure(lambda document: document["proxmox"].update(drain=True))
         lab.start()
         for number, kind in ((3, "qemu"), (4, "lxc")):
             lab.do(lab.world.register_node, machine := lab.world.node_machine(number))

@@ -28,6 +28,7 @@ RESTARTS = ("host update", "host restart", "cluster update", "cluster restart", 
 
 CALLERS = {
     "provd/provisioning/rebuild/start.py": REBUILDS,
+    "provd/provisioning/rebuild/missing_options.py": ("preflight", "host rebuild"),
     "provd/provisioning/add/start.py": ("host install",),
     "provd/provisioning/manual_install/start.py": ("host join",),
     "provd/provisioning/add/create_cluster.py": ("cluster create",),

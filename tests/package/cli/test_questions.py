@@ -8,6 +8,7 @@ import pytest
 from provd.cli.client import Json
 from provd.cli.cluster.root_login import retry_login
 from provd.cli.confirmation import losses, print_findings
+from provd.cli.consents import to_go_on
 from provd.cli.errors import Blocked, WrongUse, raise_if_blocked
 
 
@@ -92,3 +93,10 @@ def test_a_refusal_names_what_blocks_each_node():
     with pytest.raises(Blocked, match=r"^pve1\. pve3\.$") as raised:
         raise_if_blocked([first, node("pve2", "ok", ha="ok"), last])
     assert [check["name"] for check in raised.value.checks] == ["image", "quorum", "guests"]
+
+
+def test_a_refusal_does_not_present_options_as_enough_while_other_checks_block():
+    assert to_go_on(["--restart-guests"]) == "\nTo go on, add: --restart-guests"
+    assert to_go_on(["--restart-guests"], ["network card"]) == (
+        "\nTo go on, resolve what else blocks (network card), and add: --restart-guests"
+    )

@@ -37,7 +37,6 @@ async def test_a_rebuild_with_the_default_answers_keeps_guests_files_and_passwor
         status, said = await terminal.converse(
             REBUILD,
             Answer("Where do you install pve3?"),
-            Answer("Migrate its guests"),
             Answer("get back?"),
             Answer("Keep the root password"),
             Answer("May they restart?"),
@@ -57,8 +56,8 @@ async def test_a_script_learns_all_options_at_once_and_gets_the_new_password(tmp
         assert status == 3
         assert "discard" not in said.partition("Error")[2]
         assert "--force" not in said
-        assert "To keep the guests, add `--migrate-guests`." in said
-        assert {"--migrate-guests", "--restart-guests"} <= set(options.split())
+        assert "To allow that, add `--restart-guests`" in said
+        assert options.split() == ["--restart-guests"]
         options += " --new-root-password --restore essentials"
         status, said = await terminal.run(f"host rebuild pve3 {options} --dry-run")
         assert status == 0

@@ -61,7 +61,9 @@ async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path):
 async def test_a_node_with_replicas_is_removed_only_if_it_is_offline(tmp_path):
     async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], [host]):
         with world.cluster.edit() as state:
+            state.profile = "pve93"  # It refuses HA maintenance for a node that is offline.
             state.guests.append(Guest(vmid=100, node="pve1"))
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
             state.replication.append(ReplicationJob(id="100-0", guest=100, source="pve1", target="pve2"))
         path = f"/api/hosts/{host['id']}?cluster=remove"
         assert "100-0" in (await world.call("DELETE", path, expect=409))["detail"]

@@ -6,7 +6,7 @@ from scenarios.cluster.costs import WORKS, Costs, counted_programs, measure
 
 MEASURED = {
     "update": Costs(logins=18, requests=205, programs=1557, in_series=20),
-    "rebuild": Costs(logins=35, requests=220, programs=1469, in_series=5),
+    "rebuild": Costs(logins=33, requests=295, programs=1521, in_series=6),
     "rescue": Costs(logins=6, requests=128, programs=664, in_series=15),
     "forecast": Costs(logins=4, requests=51, programs=179, in_series=2),
 }

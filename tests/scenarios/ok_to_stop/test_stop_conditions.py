@@ -73,6 +73,8 @@ async def test_an_override_of_an_unreadable_cluster_names_the_last_known_guests(
         world.set_faults(peer_down=["pve1", "pve2", "pve3"])
         await world.start()
         path = f"/api/hosts/{host['id']}"
+        dialog = await world.client.post(f"{path}/rebuild?dry_run=true", headers={"X-Fragment": "form"})
+        assert 'id="rebuild-give-up"' in dialog.text
         reports = [
             await world.call("POST", f"{path}/rebuild?dry_run=true"),
             await world.call("GET", f"{path}/wipe"),

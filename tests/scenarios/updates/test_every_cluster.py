@@ -168,6 +168,7 @@ async def test_ha_that_the_owner_has_disarmed_stays_so(tmp_path):
             state.guests.append(Guest(vmid=100, node="pve3"))
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
             state.ha_disarmed = True
+            state.profile = "pve93"
         over = await run(world, f"/api/hosts/{host['id']}/restart")
         assert world.cluster.read().ha_disarmed
         assert Event.HA_ARMED not in await world.events(over)

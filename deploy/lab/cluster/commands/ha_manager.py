@@ -128,6 +128,13 @@ def _set_maintenance(machine: Machine, node: str, *, enabled: bool) -> int:
         return _die(f"no such cluster node '{node}'")
     if not (machine.read().corosync and Partition(state, machine.read().hostname).quorate):
         return _die("cfs-lock 'domain-ha' error: no quorum!")
+    is_new = enabled and node not in state.ha_maintenance
+    if is_new and state.release_of(machine.read().hostname).refuses_maintenance:
+        refusal = f"cannot enable maintenance mode for node '{node}'"
+        if state.ha_disarmed:
+            return _die(f"{refusal} - HA stack is disarmed")
+        if not state.nodes[node].online:
+            return _die(f"{refusal} - node is not online")
     with cluster.edit() as changed:
         set_mode = ha.enter_maintenance if enabled else ha.leave_maintenance
         set_mode(changed, node, true_time())

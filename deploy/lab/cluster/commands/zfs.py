@@ -41,6 +41,13 @@ def _rows(state: ClusterState, node: str, storage: Storage) -> Iterator[dict[str
         logical = volume.logical_bytes or volume.size // 2
         used = space.taken(storage, volume)
         yield {"name": name, "guid": 1, "written": written, "used": used, "logicalreferenced": logical}
+        for snapshot in volume.foreign_snapshots:
+            yield {
+                "name": f"{name}@{snapshot}",
+                "guid": zlib.crc32(snapshot.encode()),
+                "written": 0,
+                "used": 0,
+            }
         for job, at in sorted(volume.snapshots.items(), key=lambda snapshot: snapshot[1]):
             guid = zlib.crc32(f"{job} {at}".encode())
             yield {"name": f"{name}@__replicate_{job}_{int(at)}__", "guid": guid, "written": 4096, "used": 0}

@@ -113,6 +113,8 @@ def migrate(state: ClusterState, guest: Guest, target: str, now: float) -> None:
             name = contents.free_name(state, target, contents.storage_of(state, volid), guest, source.size)
         copy = contents.put(state, target, name, source.data, source.size)
         copy.snapshots = source.snapshots
+        is_live = guest.type == "qemu" and guest.status != "stopped"  # QEMU copies only the present data.
+        copy.foreign_snapshots = [] if is_live else source.foreign_snapshots
         copy.snapshot_data = source.snapshot_data
         contents.free(state, guest.node, volid)
         guest.config[key] = guest.config[key].replace(volid, name)

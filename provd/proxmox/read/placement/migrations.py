@@ -21,6 +21,7 @@ from provd.proxmox.api.client import HA_STATUS
 from provd.proxmox.api.responses import parse, unexpected
 from provd.proxmox.read.cluster.survey_parse import ContentDirs, JobRow
 from provd.proxmox.read.guest_config import GuestConfig
+from provd.proxmox.read.guests import read_datasets_with_snapshots
 from provd.proxmox.read.paths import (
     HA_RULES,
     NO_SUCH_PATH,
@@ -67,7 +68,7 @@ class ResourceRow:
 
 @frozen(kw_only=True)
 class PathRow:
-    """The keys of a row of `/storage` that locate snippets.
+    """The keys of a row of `/storage` that locate snippets and ZFS datasets.
 
     Invalid values of other keys do not matter here.
     """
@@ -75,6 +76,7 @@ class PathRow:
     storage: str
     path: str = ""
     content_dirs: ContentDirs = ""
+    pool: str = ""
 
     @property
     def snippets(self) -> str:
@@ -115,7 +117,10 @@ async def read_migrations(
     """
     async with open_node(node) as session:
         answers, stored = await read_with_preconditions(session.run, node, guests, CLUSTER_PATHS, api)
-    found = parse_migrations(answers, guests, {guest.vmid: guest.config for guest in stored})
+        found = parse_migrations(answers, guests, {guest.vmid: guest.config for guest in stored})
+        if any(move.mirrored for move in found.each):
+            datasets = await read_datasets_with_snapshots(session.run)
+            found = evolve(found, each=[_keeping_snapshots(move, datasets) for move in found.each])
     snippets = snippet_paths(answers, (name for move in found.each for name in move.needs.snippets))
     resources = answers.table(ResourceRow, RESOURCES)
     nodes = [row.node for row in resources if row.type == "node" and row.status != "offline"]
@@ -123,6 +128,17 @@ async def read_migrations(
     capacities = await read_capacities(open_node, nodes, snippets, paths)
     moves = [_without_unused_paths(move, capacities.get(node)) for move in found.each]
     return evolve(found, each=moves, capacities=capacities)
+
+
+def _keeping_snapshots(move: Migration, datasets: Collection[str]) -> Migration:
+    """Let a VM restart to migrate if it has one of these datasets with snapshots.
+
+    Only an offline migration sends them along (pve-storage, ZFSPoolPlugin.pm, `volume_export`).
+    """
+    if not (names := sorted(move.mirrored.intersection(datasets))):
+        return move
+    reason = f"a live migration would drop the ZFS snapshots of {', '.join(names)}"
+    return evolve(move, shutdown=move.shutdown or reason, has_foreign_snapshots=True)
 
 
 def snippet_paths(answers: Answers, names: Iterable[str]) -> Mapping[str, str]:
@@ -204,7 +220,22 @@ def _migration(
         return evolve(nowhere, obstacle=one_line(answer) or "it is gone")
     kept = {job.target: _overwrite_reason(job) for job in own if job.disabled}
     needs = config.needs((used or config.memory) if move.runs else 0)
-    return evolve(move, needs=needs, refused=kept, replicas=frozenset(job.target for job in own))
+    zfs = {row.storage for row in storages if row.plugintype == "zfspool"}
+    unreplicated = (volume for volume in config.volumes() if volume.name not in replicated)
+    mirrored = frozenset(
+        _dataset(answers, volume.name)
+        for volume in unreplicated
+        if move.runs and guest.kind == "qemu" and volume.storage in zfs
+    )
+    replicas = frozenset(job.target for job in own)
+    return evolve(move, needs=needs, refused=kept, mirrored=mirrored, replicas=replicas)
+
+
+def _dataset(answers: Answers, volume: str) -> str:
+    """Return the dataset of a volume like `local-zfs:vm-100-disk-0`."""
+    storage, _, name = volume.partition(":")
+    pools = {row.storage: row.pool for row in answers.table(PathRow, STORAGES)}
+    return f"{pools.get(storage, storage)}/{name}"
 
 
 def _overwrite_reason(job: ReplicationJob) -> str:

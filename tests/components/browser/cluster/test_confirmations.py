@@ -58,7 +58,7 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
         open_page(page, f"/hosts/{host['id']}")
         open_rebuild(page)
         for text in (
-            "HA restarts these to migrate them: CT 101 (files)",
+            "may restart: CT 101 (files)",
             "xfs instead of ext4",
             "no votes to spare",
         ):

@@ -213,6 +213,22 @@ async def test_waits_for_started_ha_services_only(world: World) -> None:
     assert world.lab.told()[-1].endswith(": vm:101 (stopped), vm:102 (disabled)")
 
 
+async def test_asks_disarmed_ha_for_no_maintenance(world: World) -> None:
+    """Proxmox VE 9.3 refuses that request. The node's own services could not leave."""
+    with world.lab.cluster.edit() as state:
+        state.profile = "pve93"
+        state.ha_resources = [HaResource(sid="vm:100", node="pve3")]
+        state.ha_disarmed = True
+    with pytest.raises(ClusterFailed, match="HA stack is disarmed"):
+        await world.lab.admin.set_maintenance("pve2", on=True)
+
+    await world.cluster_leave.drain(await world.leaver("pve2", Stage.ASKED))
+
+    assert world.lab.told()[-1] == "HA is disarmed, so provd leaves it alone"
+    with pytest.raises(ClusterFailed, match="migrates no service away from pve3"):
+        await world.cluster_leave.drain(await world.leaver("pve3", Stage.ASKED))
+
+
 async def test_does_not_remove_a_node_that_cannot_be_disarmed(world: World) -> None:
     """It would come back. The operator is asked to switch it off."""
     (world.root("pve2") / "etc/corosync/authkey.disarmed-by-provd/x").mkdir(parents=True)

@@ -463,7 +463,12 @@ CASES: list[tuple[str, RebuildFacts, Result | str, str]] = [
     ("guests", moving(DRAINED, guest(), shutdown="it is a container"), BLOCKED, "because it is a container"),
     ("guests", moving(RESTARTING, guest(), shutdown="it uses hostpci0"), WARNING, "because it uses hostpci0"),
     ("guests", moving(RESTARTING, guest(), shutdown="it", ha_services=(HERE,)), BLOCKED, "HA only migrates"),
-    ("guests", moving(DRAINED, guest(kind="lxc"), shutdown="it", ha_services=(HERE,)), WARNING, "migrates"),
+    (
+        "guests",
+        moving(DRAINED, guest(kind="lxc"), shutdown="it", ha_services=(HERE,)),
+        BLOCKED,
+        "must restart",
+    ),
     ("guests", moving(RESTARTING, guest(), obstacle="it uses usb0"), BLOCKED, "because it uses usb0"),
     ("guests", moving(DRAINED, guest(), nodes=frozenset({"pve9"})), BLOCKED, "its storages and devices"),
     ("guests", moving(DRAINED, guest(), copied={"tank": 6 * GB}), WARNING, "1 guest"),
@@ -508,7 +513,7 @@ CASES: list[tuple[str, RebuildFacts, Result | str, str]] = [
         BLOCKED,
         "node-maintenance enable pve3",
     ),
-    ("ha", with_facts(NO_KEY, drain=True), WARNING, ""),
+    ("ha", with_facts(NO_KEY, drain=True), OK, ""),
     ("ha", lab(5, 3, facts=seen(DRAINED, ha_services=(HERE,))), BLOCKED, "vm:101 (started)"),
     (
         "ha",

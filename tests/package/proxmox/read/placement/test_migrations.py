@@ -46,6 +46,7 @@ def parsed(
     output = f"""
 /cluster/resources {json.dumps([*STORAGES, *resources])}
 /cluster/ha/status/current {json.dumps(status)}
+/storage [{{"storage": "tank", "pool": "tank/guests"}}]
 /cluster/replication {json.dumps(jobs)}
 /cluster/ha/rules {json.dumps(rules)}
 /cluster/ha/groups {json.dumps(groups)}
@@ -227,6 +228,7 @@ def test_a_replicated_guest_moves_live_to_its_replica_and_needs_no_space_there()
     assert [(placement.way, placement.target) for placement in plan(found, ["pve1", "pve2"])] == [
         (MigrationMode.MOVES, "pve1")
     ]
+    assert found.each[0].mirrored == {"tank/guests/vm-101-disk-1"}
     assert plan(found, ["pve2"])[0].reason == "no job replicates it to pve2"
     assert "being removed" in parsed(machine(), jobs=[job | {"remove_job": "full"}]).each[0].obstacle
 
