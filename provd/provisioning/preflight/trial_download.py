@@ -12,6 +12,8 @@ from provd.proxmox.ssh.shell import shell
 from provd.system.http.http_client import HTTPError, describe_failure, open_client
 
 SECONDS = 10
+NODE_SECONDS = 30
+"""wget only limits pauses. A download that stalls must not make its node count as slow."""
 MOST_BYTES = 256 << 10
 """The limit of a download. It is more than a sample of provd has. Other servers have only whole files."""
 
@@ -35,7 +37,11 @@ async def download_on_node(run: Run, public_url: str, samples: Sequence[Sample])
     It also fetches a file from `public_url`, where the machine gets its boot script and answer file.
     """
     for sample in (*samples, Sample(f"{public_url}/favicon.ico")):
-        done = await run(shell(_DOWNLOAD, sample.url))
+        try:
+            with trio.fail_after(NODE_SECONDS):
+                done = await run(shell(_DOWNLOAD, sample.url))
+        except trio.TooSlowError:
+            return f"{sample.url}: no response within {NODE_SECONDS} s"
         if error := _download_error(
             sample, done.stdout.partition(" ")[0] or NOTHING, one_line(done.stderr.strip())
         ):

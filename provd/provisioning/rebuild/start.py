@@ -108,7 +108,7 @@ class RebuildStarter:
     async def _with_missing_options(
         self, request: RebuildRequest, report: PreflightReport, facts: RebuildFacts
     ) -> PreflightReport:
-        if not report.blockers:
+        if not report.blockers or facts.timeouts:  # No option passes a timeout.
             return report
         reader = self.preflight.stop_facts_reader
         return await with_missing_options(report, facts, reader, may_drain=request.drain is not False)

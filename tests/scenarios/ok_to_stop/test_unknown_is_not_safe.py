@@ -70,6 +70,7 @@ def breaking(original, request, fault):
 async def test_a_broken_source_blocks(tmp_path, client, method, sources):
     async with cluster_with(tmp_path, 3, nodes=2, trusted=client is SimulatedSession) as (world, _, [host]):
         await world.stop()
+        world.configure(lambda document: document.setdefault("deadlines", {}).update(read="1m"))
         async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
 
             async def unknown():
