@@ -6,4 +6,4 @@ downwards: `cli`, `setup`, `web`, `status`, `recovery`, `updates`, `provisioning
 `cluster`, `host_os`, `baremetal`, `operations`, `proxmox`, `store`, `config`, `system`, `domain`.
 """
 
-__version__ = "0.11.0"
+__version__ = "0.12.0"

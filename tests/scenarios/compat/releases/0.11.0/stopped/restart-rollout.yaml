@@ -1,0 +1,90 @@
+at: 1799491812
+members:
+- pve1
+- pve2
+- pve3
+guests: {}
+maintenance: []
+rows: |
+  INSERT INTO "activity" VALUES(1,'2027-01-09T10:50:04.990+00:00','access.token_created','info','token environment with the role admin set by the configuration',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(2,'2027-01-09T10:50:05.345+00:00','image.imported','info','token environment imported proxmox-ve_9.2-1 (Proxmox VE 9.2-1, 0 MiB), now the default image',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(3,'2027-01-09T10:50:05.758+00:00','cluster.host_key_pinned','info','pinned the host key SHA256:7G3/tQrTB3jubjZIUtZEW2zsnC69pM+wERCmyBwJDE0 of pve1 at the first SSH connection; to accept another one, run `provd cluster forget pve1`',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(4,'2027-01-09T10:50:05.762+00:00','cluster.host_key_pinned','info','pinned the host key SHA256:UdjPOuiaYlwgcxnIm8KC0UNoNHlRbIO4smuTkm2oSAQ of pve2 at the first SSH connection; to accept another one, run `provd cluster forget pve2`',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(5,'2027-01-09T10:50:06.390+00:00','host.registered','info','pve3 registered by token environment: 02:00:00:00:01:03, NUC',1,'pve3',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(6,'2027-01-09T10:50:06.790+00:00','host.script_fetched','info','127.0.0.1 fetched its boot script: local_disk',1,'pve3',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(7,'2027-01-09T10:50:09.273+00:00','cluster.host_key_pinned','info','pinned the host key SHA256:rInK15YVZ7XIW+Ft9rw1Zz/ng+gp+CZ/rp0MLuO5jUs of pve3 at the first SSH connection; to accept another one, run `provd cluster forget pve3`',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(8,'2027-01-09T10:50:10.539+00:00','cluster.renewal_started','info','token environment started the reboot of the cluster: pve3',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(9,'2027-01-09T10:50:12.075+00:00','restart.started','info','reboot started by token environment',1,'pve3',1,NULL,NULL,'');
+  INSERT INTO "baselines" VALUES(1,'{"certificate": "D6:D3:B7:6E:38:83:ED:44:4D:35:09:42:E1:9A:D6:A8:CC:6D:D6:31:D6:E3:57:2D:79:EA:AC:2B:0E:A4:D6:C1", "host_keys": ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHDySQcnAAoILJaFAeGSodgpwEXXnY401yQVPqszK7LK"], "guests": []}');
+  INSERT INTO "cluster_certificates" VALUES('9C:0B:22:0C:59:E4:66:60:C2:BB:FE:82:20:77:A3:51:B1:17:0D:42:7A:3D:AF:F9:DE:32:5A:9B:1B:76:82:D8');
+  INSERT INTO "cluster_certificates" VALUES('39:C9:F9:DB:67:83:B8:B6:81:EE:D9:82:FC:9F:47:D9:A8:26:CD:03:93:CE:A6:47:64:7D:52:41:26:9E:CD:19');
+  INSERT INTO "cluster_certificates" VALUES('D6:D3:B7:6E:38:83:ED:44:4D:35:09:42:E1:9A:D6:A8:CC:6D:D6:31:D6:E3:57:2D:79:EA:AC:2B:0E:A4:D6:C1');
+  INSERT INTO "cluster_members" VALUES('pve3','127.77.1.3','D6:D3:B7:6E:38:83:ED:44:4D:35:09:42:E1:9A:D6:A8:CC:6D:D6:31:D6:E3:57:2D:79:EA:AC:2B:0E:A4:D6:C1','["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHDySQcnAAoILJaFAeGSodgpwEXXnY401yQVPqszK7LK"]','2027-01-09T10:50:05.594+00:00');
+  INSERT INTO "cluster_members" VALUES('pve2','127.77.0.2','39:C9:F9:DB:67:83:B8:B6:81:EE:D9:82:FC:9F:47:D9:A8:26:CD:03:93:CE:A6:47:64:7D:52:41:26:9E:CD:19','["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFifzxzqXzJMlEAnwA4YRNBHs6zrMIgynHTR4+KXcpI+"]','2027-01-09T10:50:05.594+00:00');
+  INSERT INTO "cluster_members" VALUES('pve1','127.77.0.1','9C:0B:22:0C:59:E4:66:60:C2:BB:FE:82:20:77:A3:51:B1:17:0D:42:7A:3D:AF:F9:DE:32:5A:9B:1B:76:82:D8','["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGQvXZAS7bk6J7YzQrgUsmwu41lDDvm2ZQ73IiDKjOl/"]','2027-01-09T10:50:05.594+00:00');
+  INSERT INTO "departures" VALUES(1,'pve3',3,1,1,0,'asked','move');
+  INSERT INTO "duties" VALUES('update_news','','2027-01-09T10:50:05.109+00:00','2027-01-09T10:50:05.109+00:00','2027-01-09T10:50:05.109+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('judge','','2027-01-09T10:50:05.128+00:00','2027-01-09T10:50:05.134+00:00','2027-01-09T10:50:05.134+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('threads','','2027-01-09T10:50:05.129+00:00',NULL,NULL,NULL,0,'');
+  INSERT INTO "duties" VALUES('images','','2027-01-09T10:50:05.128+00:00',NULL,NULL,NULL,0,'');
+  INSERT INTO "duties" VALUES('tasks','','2027-01-09T10:50:05.129+00:00',NULL,NULL,NULL,0,'');
+  INSERT INTO "duties" VALUES('verification','','2027-01-09T10:50:05.129+00:00','2027-01-09T10:50:05.177+00:00','2027-01-09T10:50:05.177+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('certificates','','2027-01-09T10:50:05.129+00:00','2027-01-09T10:50:05.177+00:00','2027-01-09T10:50:05.177+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('history','','2027-01-09T10:50:05.129+00:00','2027-01-09T10:50:05.177+00:00','2027-01-09T10:50:05.177+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('saved_files','','2027-01-09T10:50:05.129+00:00','2027-01-09T10:50:05.177+00:00','2027-01-09T10:50:05.177+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('watch','','2027-01-09T10:50:05.129+00:00','2027-01-09T10:50:08.559+00:00','2027-01-09T10:50:08.559+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('survey','','2027-01-09T10:50:05.128+00:00','2027-01-09T10:50:09.201+00:00','2027-01-09T10:50:09.201+00:00',NULL,0,'');
+  INSERT INTO "hosts" VALUES(1,'pve3','02:00:00:00:01:03','nuc','{}','registered','2027-01-09T10:50:06.390+00:00','2027-01-09T10:50:06.390+00:00',NULL,NULL,'[]',NULL,NULL,'',NULL,NULL,NULL,'{}','{}',NULL);
+  INSERT INTO "identities" VALUES(1,'{"uuid": "", "serials": ["BTAN000103"], "product": "", "links": [], "disks": []}',1,NULL,0);
+  INSERT INTO "images" VALUES(1,'proxmox-ve_9.2-1','pve','9.2-1','90d0b82d20417d4d22ff00341e03b52a10642dad1e4865d6116185f1da064931',67584,67584,'dd2a3152696db442b42f773b10f9cadba16cc94d25cce9b8fb1fe1621fc4d5ff','2027-01-09T10:50:05.345+00:00',1);
+  INSERT INTO "locks" VALUES('host/1',1,'2027-01-09T10:50:12.075+00:00');
+  INSERT INTO "member_machines" VALUES('pve1','lab','["127.77.0.1"]','{"uuid": "", "serials": [], "product": "", "links": [{"name": "eno1", "mac": "02:00:00:00:ee:01", "is_volatile": false}], "disks": []}','2027-01-09T10:50:06.141+00:00',0);
+  INSERT INTO "member_machines" VALUES('pve2','lab','["127.77.0.2"]','{"uuid": "", "serials": [], "product": "", "links": [{"name": "eno1", "mac": "02:00:00:00:ee:02", "is_volatile": false}], "disks": []}','2027-01-09T10:50:06.272+00:00',0);
+  INSERT INTO "member_machines" VALUES('pve3','lab','["127.77.1.3"]','{"uuid": "9f1c2b00-5d3a-4c86-9be1-020000000103", "serials": ["G6AN000103", "BTAN000103"], "product": "NUC13ANHi5", "links": [{"name": "enp2s0", "mac": "02:00:00:00:01:03", "is_volatile": false}, {"name": "wlp0s20f3", "mac": "12:00:00:00:01:03", "is_volatile": false}], "disks": []}','2027-01-09T10:50:09.811+00:00',0);
+  INSERT INTO "network_boots" VALUES('02:00:00:00:01:03');
+  INSERT INTO "node_history" VALUES('pve1','2027-01-09T10:50:08.547+00:00','2027-01-09T10:50:08.547+00:00','online');
+  INSERT INTO "node_history" VALUES('pve2','2027-01-09T10:50:08.547+00:00','2027-01-09T10:50:08.547+00:00','online');
+  INSERT INTO "node_history" VALUES('pve3','2027-01-09T10:50:08.547+00:00','2027-01-09T10:50:08.547+00:00','online');
+  INSERT INTO "node_readings" VALUES('pve1','{"contact": "online", "refusal": "", "away_since": null, "silent_since": null, "offline_since": null, "expected": false, "is_locked_out": false, "announced": null, "quorate": true, "ha_maintenance": false, "degraded": [], "pools_at": null, "pools_error": "", "has_pools": false, "boot_gap": null, "qdevice": null, "release": "", "guests": []}');
+  INSERT INTO "node_readings" VALUES('pve2','{"contact": "online", "refusal": "", "away_since": null, "silent_since": null, "offline_since": null, "expected": false, "is_locked_out": false, "announced": null, "quorate": true, "ha_maintenance": false, "degraded": [], "pools_at": null, "pools_error": "", "has_pools": false, "boot_gap": null, "qdevice": null, "release": "", "guests": []}');
+  INSERT INTO "node_readings" VALUES('pve3','{"contact": "online", "refusal": "", "away_since": null, "silent_since": null, "offline_since": null, "expected": false, "is_locked_out": false, "announced": null, "quorate": true, "ha_maintenance": false, "degraded": [], "pools_at": null, "pools_error": "", "has_pools": false, "boot_gap": null, "qdevice": null, "release": "", "guests": []}');
+  INSERT INTO "operations" VALUES(1,1,'pve3','restart','token environment','2027-01-09T10:50:12.075+00:00',NULL,'',NULL,NULL,NULL,NULL,NULL,NULL,0,NULL,NULL,'[]','[]','',0,NULL,0,'[]',1);
+  INSERT INTO "own_access" VALUES(1,NULL,NULL);
+  INSERT INTO "pending_updates" VALUES(1,'2027-01-09T10:50:11.507+00:00','{"packages": [], "removed_manual": [], "digest": "4294967295-0", "held_back": 0, "download": 0, "growth": 0, "space": [{"path": "/usr", "filesystem": "1a7dd98a317db059", "free": 82059771904}, {"path": "/boot", "filesystem": "1a7dd98a317db059", "free": 82059771904}], "boot_partitions": [], "kernel_bytes": 40, "codename": "", "other_releases": [], "repository_errors": [], "apt_errors": [], "is_unfinished": false, "has_half_purged_kernel": false, "has_pve_repository": true, "kernel": "6.17.2-1-pve", "next_kernel": "6.17.2-1-pve", "kernel_pinned": false, "can_unpin": false, "kernels": [{"release": "6.17.2-1-pve", "packages": ["proxmox-kernel-6.17.2-1-pve-signed"], "is_wanted": false, "drivers": []}], "previous_kernel": "", "restart_requested": false, "ceph": false}',NULL,'6.17.2-1-pve','');
+  INSERT INTO "recovery" VALUES(1,'C7166537B9F274C2',NULL,NULL,0,'',NULL,NULL,'','','[]','[]',NULL,NULL,'[]',NULL,'{}');
+  INSERT INTO "renewal_hosts" VALUES(1,0,1,0,NULL,'{"certificate": "D6:D3:B7:6E:38:83:ED:44:4D:35:09:42:E1:9A:D6:A8:CC:6D:D6:31:D6:E3:57:2D:79:EA:AC:2B:0E:A4:D6:C1", "host_keys": ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHDySQcnAAoILJaFAeGSodgpwEXXnY401yQVPqszK7LK"], "guests": []}');
+  INSERT INTO "renewals" VALUES(1,'token environment','2027-01-09T10:50:10.539+00:00',NULL,0,'','','restart','',1,0,NULL,'[]','[]',NULL,0,NULL,'{"pve3": ""}','essentials',0,NULL);
+  INSERT INTO "safeguards" VALUES(1,0,0,0,'','','',NULL,0,NULL,NULL);
+  INSERT INTO "steps" VALUES(1,14,'arm_ha','Arm HA again','return',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,11,'check_kernel','Check its kernel','return',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,2,'decide_restart','Check that it can reboot','check',1,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,8,'disarm_ha','Disarm HA for the time without quorum','turn',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,17,'end_maintenance','End HA maintenance','return',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,15,'end_noout','Clear noout in Ceph','return',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,7,'hold_ceph','Set noout in Ceph','turn',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,3,'leave_ha','Take the guests that cannot migrate from HA','check',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,5,'move_guests','Migrate its running guests away','check',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,1,'note_state','Note its versions and guests','check',1,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,22,'record_result','Record what has changed','return',1,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,21,'remove_kernels','Remove old kernels','return',1,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,9,'restart_member','Reboot it when the cluster can do without it','restart',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,16,'resume_replication','Complete the replication','return',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,19,'return_guests','Migrate its guests back','return',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,18,'return_to_ha','Give its guests back to HA','return',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,13,'start_again','Start the guests that were shut down','return',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,4,'start_maintenance','Start HA maintenance','check',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,6,'suspend_replication','Suspend replication','turn',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,12,'verify_member','Verify it as a node','return',1,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,10,'wait_for_boot','Wait until it has started','restart',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,20,'wait_for_ceph','Wait until Ceph is healthy','return',0,NULL,NULL,NULL,'',NULL,0,0);
+  INSERT INTO "steps" VALUES(1,0,'wait_for_turn','Wait for other nodes','check',1,'2027-01-09T10:50:12.075+00:00',NULL,NULL,'',9,0,0);
+  INSERT INTO "tokens" VALUES(1,'environment',X'769DE737AB57375DF059EEBA276CE054C42BB7EFB15698EF06787FB7E8B54452','2027-01-09T10:50:04.990+00:00','2027-01-09T10:50:05.176+00:00',NULL,'admin',NULL);
+  INSERT INTO "updates" VALUES(1,1,0,NULL,0,NULL,'','',0,0,0);
+  DELETE FROM "sqlite_sequence";
+  INSERT INTO "sqlite_sequence" VALUES('operations',1);
+  INSERT INTO "sqlite_sequence" VALUES('sessions',0);
+  INSERT INTO "sqlite_sequence" VALUES('snapshots',0);
+  INSERT INTO "sqlite_sequence" VALUES('tokens',1);
+  INSERT INTO "sqlite_sequence" VALUES('activity',9);
+  INSERT INTO "sqlite_sequence" VALUES('images',1);
+  INSERT INTO "sqlite_sequence" VALUES('hosts',1);
