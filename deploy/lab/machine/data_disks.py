@@ -17,6 +17,9 @@ class Kind(StrEnum):
     LVM = "LVM2_member"
     EXT4 = "ext4"
     """Its name is its UUID. It is mounted wherever /etc/fstab names that."""
+    NTFS = "ntfs"
+    WINDOWS = "windows"
+    """The boot disk with which a mini PC is sold."""
     OSD = "osd"
     """Its volume group has a name like `ceph-4`."""
 

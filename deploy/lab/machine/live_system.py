@@ -16,6 +16,7 @@ from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.hardware import Disk, Hardware
 from deploy.lab.machine.reports import system_information
 from deploy.lab.machine.requests import request
+from deploy.lab.machine.signatures import Volume
 
 _SETTINGS = re.compile(rb"070701[0-9A-Fa-f]{48}([0-9A-Fa-f]{8})[0-9A-Fa-f]{48}provd/settings\0")
 _PAUSE = 0.05
@@ -47,7 +48,7 @@ class LiveSystem:
     faults: Faults
     say: Callable[[str], None]
     erase: Callable[[Disk], None]
-    signatures: Callable[[Disk], list[str]]
+    volumes: Callable[[Disk], list[Volume]]
     root_pool: Callable[[Disk], list[str]]
     moment: Callable[[float], Awaitable[None]]
     """Waits for a visible step with this weight."""
@@ -156,7 +157,7 @@ class LiveSystem:
                     "usb": disk.usb,
                     "vendor": "ATA" if disk.udev.get("ID_BUS") == "ata" else "",
                     "rotational": disk.rotational,
-                    "signatures": self.signatures(disk),
+                    "volumes": self.volumes(disk),
                     "root_pool": self.root_pool(disk),
                 }
                 for disk in self.hardware.disks

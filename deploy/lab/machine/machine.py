@@ -13,6 +13,7 @@ from ipaddress import ip_address
 from pathlib import Path
 from subprocess import DEVNULL
 from tempfile import TemporaryDirectory
+from uuid import NAMESPACE_OID, uuid5
 
 import trio
 from attrs import define, evolve, field
@@ -26,6 +27,7 @@ from deploy.lab.cluster.node import shadow, switch
 from deploy.lab.cluster.node.machine import CLUSTER_ID, install_pve_tools
 from deploy.lab.cluster.node.machine import Machine as PveRoot
 from deploy.lab.cluster.node.ssh_keys import make_host_keys
+from deploy.lab.machine import signatures
 from deploy.lab.machine.answer_file.answer_rules import InstallOrder, check_document
 from deploy.lab.machine.boot.firmware import DISK, BootOrder, BootServer, network_boot
 from deploy.lab.machine.boot.ipxe import Boots, Image
@@ -259,7 +261,7 @@ class Machine:
             faults=self.faults,
             say=self._say,
             erase=self._wipe,
-            signatures=self._signatures,
+            volumes=self._volumes,
             root_pool=lambda disk: self._old_systems.labels(disk.slot),
             moment=self._moment,
         )
@@ -281,14 +283,17 @@ class Machine:
     def holds_system(self, disk: Disk) -> bool:
         return self.has_system and disk.slot in json.loads(self._bootable.read_text())["disks"]
 
-    def _signatures(self, disk: Disk) -> list[str]:
-        """What blkid finds on it. `data_disks` writes the files."""
-        if self.holds_system(disk):
-            return ["partitions", "vfat", "LVM2_member pve"]
-        data = self.directory / "disks" / disk.slot
-        if not data.exists():
-            return []
-        return [f"{(data / 'kind').read_text().replace('osd', 'LVM2_member')} {(data / 'name').read_text()}"]
+    def _volumes(self, disk: Disk) -> list[signatures.Volume]:
+        if not self.holds_system(disk):
+            return signatures.of_data_disk(self.directory / "disks" / disk.slot)
+        boot = json.loads(self._bootable.read_text())
+        has_guests = volumes.has_guests(self._pve, volumes.SYSTEM_DISK)
+        return signatures.of_system(boot["layout"][0], boot["uuid"], has_guests=has_guests)
+
+    @property
+    def _system_uuid(self) -> str:
+        """That of the system that is installed next, or was just now. Each erasure changes it."""
+        return str(uuid5(NAMESPACE_OID, f"{self.mac} {self.wipes()}"))
 
     def _announce_erasure(self, disk: Disk) -> None:
         if observer := observer_of(self.cluster_dir.resolve()):
@@ -366,6 +371,7 @@ class Machine:
             self._erase(disk)
             self._say(f"wipes {disk.device}")
         self._old_systems.rename(order.filesystem)
+        relay.tables.append(self._system_uuid)
         await relay.log("INFO: Calling low-level installer", "INFO: progress   2.0 % - create partitions")
         await self._moment(2)
         if faults.write_error or any(disk.name.startswith("mmcblk") for disk in order.disks):
@@ -455,6 +461,7 @@ class Machine:
             "pins": dict(order.network.pins),
             "bridged": order.network.nic.mac,
             "disks": [disk.slot for disk in order.disks],
+            "uuid": self._system_uuid,
             "zfs": order.filesystem == "zfs",
             "layout": [order.filesystem, order.raid],
             "partition": system_partition(order),

@@ -159,13 +159,15 @@ for last; do :; done
 slot="$(cat "$PROVD_ROOT/run/slots/${last#/dev/}")"
 disk="$PROVD_ROOT/../disks/$slot"
 if grep -qs "\\"$slot\\"" "$PROVD_ROOT/../system.json"; then
-    echo 'NAME="pve-root" FSTYPE="ext4" LABEL="" MOUNTPOINT="/"'
+    uuid="$(sed 's/.*"uuid": "\\([^"]*\\)".*/\\1/' "$PROVD_ROOT/../system.json")"
+    echo 'NAME="pve-root" FSTYPE="ext4" LABEL="" MOUNTPOINT="/"' 'TYPE="part"' "UUID=\\"$uuid\\""
 fi
 [ -e "$disk/kind" ] || exit 0
 label=
 kind="$(sed 's/^osd$/LVM2_member/' "$disk/kind")"
 [ "$kind" = LVM2_member ] || label="$(cat "$disk/name")"
-echo "NAME=\\"${last#/dev/}\\" FSTYPE=\\"$kind\\" LABEL=\\"$label\\" MOUNTPOINT=\\"\\""
+echo "NAME=\\"${last#/dev/}\\" FSTYPE=\\"$kind\\" LABEL=\\"$label\\" MOUNTPOINT=\\"\\"" \\
+    'TYPE="disk"' "UUID=\\"on-$slot\\""
 """
 # See `firmware.BootOrder`.
 _EFIBOOTMGR = """\

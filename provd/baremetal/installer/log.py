@@ -23,6 +23,7 @@ MAKE_BOOTABLE = 99
 """The progress at which all packages are installed, and the installer writes the boot loader."""
 
 _HEADER = re.compile(rf"^==> ({'|'.join(map(re.escape, (FETCH, MAIN, COMMANDS)))}) <==$", re.MULTILINE)
+_TABLE = re.compile(r"^==> table ([0-9a-f-]{36}) <==$", re.MULTILINE)
 _SECRET = re.compile(
     r"(?<=got installation config: ).*"
     r'|\$[0-9a-z]+\$[^\s"]*'  # crypt(5)
@@ -61,6 +62,8 @@ class InstallerLog:
     """
     wrote_nothing: bool
     """Whether the log proves that the installer has not written to any disk."""
+    tables: tuple[str, ...]
+    """The UUIDs of the machine's GPT partition tables while the installer ran."""
 
     @property
     def left_no_system(self) -> bool:
@@ -98,7 +101,7 @@ def parse_log(text: str) -> InstallerLog:
     if "INFO: Installation done" in main:
         percent = 100
         step = "done"
-    elif main and not error and start.strip() == EXITED:
+    elif main and not error and start.startswith(EXITED):
         error = "it ended without a message. The machine may have too little memory"
     # Somebody at the console can start the installation after all.
     answer_error = "" if MAIN in files else _answer_error(files.get(FETCH, ""))
@@ -110,6 +113,7 @@ def parse_log(text: str) -> InstallerLog:
         error=error or answer_error,
         lacks_answer=bool(answer_error),
         wrote_nothing=main.startswith("INFO: Starting auto installer") and not has_begun,
+        tables=tuple(_TABLE.findall(start)),
     )
 
 

@@ -19,9 +19,9 @@ from provd.domain.baremetal.gpus import Gpu, parse_gpus
 from provd.domain.baremetal.hardware import MAX_NAME, BootedHardware, Disk, Hardware, Link, hardware_name
 from provd.domain.baremetal.identity import Identity, real_serials, real_uuid
 from provd.domain.baremetal.wipe import DiskState, WipedDisk, with_unique_names
-from provd.domain.disks.contents import Content, content
 from provd.domain.disks.names import family
 from provd.domain.disks.pool_member import PoolMember
+from provd.domain.disks.volumes import Volume, contents_of, identifies, is_other_system
 from provd.domain.errors import BadDocument, Invalid
 from provd.domain.hosts import IPAddress, Mac
 from provd.domain.provisioning.products import installer_release
@@ -245,6 +245,21 @@ class SystemInfo(MachineInfo):
         )
 
 
+def _volumes(reported: tuple[Volume, ...]) -> tuple[Volume, ...]:
+    """Return the reported volumes with texts that are safe to store."""
+    return tuple(
+        evolve(
+            volume,
+            kind=hardware_name(volume.kind),
+            label=hardware_name(volume.label),
+            uuid=hardware_name(volume.uuid),
+            table=hardware_name(volume.table),
+            last_mount=hardware_name(volume.last_mount),
+        )
+        for volume in reported[:MAX_REMEMBERED]
+    )
+
+
 @frozen(kw_only=True)
 class LiveDisk:
     """A disk as Linux describes it in /sys."""
@@ -259,8 +274,8 @@ class LiveDisk:
     vendor: Annotated[str, hardware_name] = ""
     usb_serial: Annotated[str, hardware_name] = ""
     rotational: bool = True
-    signatures: tuple[Annotated[str, hardware_name], ...] | None = None
-    """Type and label of each signature on the disk, such as a partition table or a file system."""
+    volumes: Annotated[tuple[Volume, ...] | None, _volumes] = None
+    """The disk and its partitions, unless they are empty. None: they were not read."""
     root_pool: tuple[str, ...] = ()
     """The labels of its partitions that belong to a pool `rpool`."""
 
@@ -271,10 +286,8 @@ class LiveDisk:
 
     @property
     def disk(self) -> Disk:
-        """This report converted to provd's `Disk` model, with what the signatures tell about its contents."""
-        contents = dict.fromkeys(content(*line.partition(" ")[::2]) for line in self.signatures or ())
-        if len(contents) > 1:
-            contents.pop(Content("partitions"), None)
+        """This report converted to provd's `Disk` model, with what its volumes tell about its contents."""
+        volumes = self.volumes or ()
         return Disk(
             device=self.device,
             model=self.model,
@@ -285,8 +298,11 @@ class LiveDisk:
             size=self.size,
             rotational=self.rotational,
             usb=self.usb,
-            contents=None if self.signatures is None else tuple(contents),
+            contents=None if self.volumes is None else contents_of(volumes),
             root_pool=tuple(map(PoolMember.parse, self.root_pool[:32])),
+            uuids=tuple(volume.uuid for volume in volumes if volume.uuid and identifies(volume.kind)),
+            table=next((volume.table for volume in volumes if not volume.partition_type), ""),
+            has_other_system=is_other_system(volumes),
         )
 
     @property

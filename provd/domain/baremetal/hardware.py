@@ -113,6 +113,12 @@ class Disk:
     """What is on the disk. None: unknown."""
     root_pool: tuple[PoolMember, ...] = ()
     """The labels of its partitions that belong to a pool `rpool`, if provd has read them."""
+    uuids: tuple[str, ...] = field(default=(), repr=False)  # `Identity.key` hashes the repr.
+    """Those of its physical volumes, pools and file systems."""
+    table: str = field(default="", repr=False)
+    """The UUID of its partition table, if the live system has read it."""
+    has_other_system: bool = field(default=False, repr=False)
+    """The live system has found only an operating system on it, which is not from Proxmox."""
 
     @classmethod
     def of_udev(cls, properties: Mapping[str, object]) -> "Disk":
@@ -136,6 +142,21 @@ class Disk:
             as_in_udev=text("ID_SERIAL_SHORT") == properties.get("ID_SERIAL_SHORT", ""),
             usb=text("ID_BUS") == "usb" or "-usb" in text("ID_PATH"),
         )
+
+    def with_contents_of(self, other: "Disk") -> "Disk":
+        """Return the disk with all that another report says about what is on it."""
+        return evolve(
+            self,
+            contents=other.contents,
+            root_pool=other.root_pool,
+            uuids=other.uuids,
+            table=other.table,
+            has_other_system=other.has_other_system,
+        )
+
+    def without_contents(self) -> "Disk":
+        """Return the disk as one whose contents are unknown."""
+        return self.with_contents_of(Disk(device=self.device))
 
     @property
     def serial_number(self) -> str:

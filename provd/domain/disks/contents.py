@@ -25,20 +25,25 @@ class Content:
 
 
 NOTHING = Content("")
+PARTITIONS = Content("partitions")
+UNKNOWN = Content("unknown")
 RUNNING_SYSTEM = Content("running_system")
 CEPH = Content("ceph_bluestore")
 GUEST_VOLUMES = Content("guest_volumes")
 """The live system has found them in a volume group."""
+MORE_VOLUMES = Content("more_volumes")
+"""A volume group has more than an operating system needs."""
 DATA_FILES = "data_files"
-"""The kind for a file system that was last mounted in a directory for data. That directory is its label."""
+"""The kind for a file system that was last mounted beside a system's own. That directory is its label."""
 KINDS = {
     ZFS: "ZFS pool",
     LVM: "volume group",
     LUKS: "encrypted data",
     "linux_raid_member": "RAID",
-    "unknown": "unknown data",
+    UNKNOWN.kind: "unknown data",
     CEPH.kind: "a Ceph OSD",
     GUEST_VOLUMES.kind: "volumes of guests",
+    MORE_VOLUMES.kind: "several volumes",
     DATA_FILES: "the files of",
     RUNNING_SYSTEM.kind: "the running system",
 }
@@ -51,6 +56,12 @@ def content(kind: str, label: str) -> Content:
     """
     is_osd = kind == CEPH.kind or (kind == LVM and label.startswith("ceph-"))
     return CEPH if is_osd else Content(kind, label)
+
+
+def is_proxmox(item: Content) -> bool:
+    """Whether a Proxmox installer may have made this for its system, of any product. It labels no btrfs."""
+    name = item.label.partition("-OLD-")[0]
+    return name in {LVM: ("pve", "pbs", "pmg", "pdm"), ZFS: ("rpool",), "btrfs": ("",)}.get(item.kind, ())
 
 
 def in_words(contents: Iterable[Content]) -> str:

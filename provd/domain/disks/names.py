@@ -1,6 +1,7 @@
 """The ways to name a disk in a plan: kernel name, link in /dev/disk/by-id, serial number, or rule."""
 
 import re
+from collections.abc import Iterable
 from enum import Enum, auto
 
 from provd.domain.errors import Invalid
@@ -63,6 +64,11 @@ def form_of(name: str) -> NameForm:
     if name.startswith("/"):
         return NameForm.LINK if name.startswith(BY_ID) else NameForm.KERNEL
     return NameForm.RULE if _RULE.fullmatch(name) else NameForm.SERIAL
+
+
+def stable_names(names: Iterable[str]) -> tuple[str, ...]:
+    """Return those of the names that mean one disk in each boot: serial numbers and links."""
+    return tuple(name for name in names if form_of(name) in (NameForm.SERIAL, NameForm.LINK))
 
 
 def is_emmc_or_sd(name: str) -> bool:

@@ -2,14 +2,15 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from enum import StrEnum
 
 from attrs import Factory, evolve, frozen
 
 from provd.domain.baremetal.hardware import Disk
-from provd.domain.disks.contents import RUNNING_SYSTEM, Content, in_words
+from provd.domain.disks.clearance import Clearance
+from provd.domain.disks.contents import RUNNING_SYSTEM, in_words
 from provd.domain.disks.kept import DiskObstacle, NewSystem
-from provd.domain.disks.names import NameForm, form_of, is_emmc_or_sd
-from provd.domain.disks.owner_data import holds, owner_data
+from provd.domain.disks.names import NameForm, form_of, is_emmc_or_sd, stable_names
 from provd.domain.disks.recognition import find_again, is_called, stable_name
 from provd.domain.disks.resolution import (
     MissingDisk,
@@ -20,6 +21,7 @@ from provd.domain.disks.resolution import (
     resolve,
 )
 from provd.domain.errors import Conflict, Invalid
+from provd.domain.provisioning.boot_mode import BootMode
 
 DECISION_SECONDS = 4 * 3600.0
 """How much longer the installer is offered once provd has asked which disk to erase."""
@@ -60,11 +62,44 @@ class DiskList:
             """Return the disk with the details of its entry in the earlier list, if it has one."""
             if not (old := known.get(disk)):
                 return disk
-            return evolve(
-                disk, size=old.size, rotational=old.rotational, contents=old.contents, root_pool=old.root_pool
-            )
+            return evolve(disk.with_contents_of(old), size=old.size, rotational=old.rotational)
 
         return DiskList(tuple(map(completed, self.disks)), self.boot)
+
+
+class Listing(StrEnum):
+    """Whether the machine lists its disks before its answer file, as the checks have shown it."""
+
+    NONE = "none"
+    EXPECTED = "expected"
+    ORIGINAL = "original"
+    """It lists none, and only serial numbers can select disks."""
+
+    @classmethod
+    def of(cls, mode: BootMode) -> "Listing":
+        if mode is BootMode.ORIGINAL:
+            return cls.ORIGINAL
+        return cls.EXPECTED if mode.has_relay else cls.NONE
+
+
+class Pick(StrEnum):
+    """Which disks the names of a plan may select."""
+
+    NAMED = "named"
+    NAMED_IF_BLANK = "named_if_blank"
+    """The names are from before a change of hardware, so an operator has to select a disk with data."""
+    ANY_BLANK = "any_blank"
+    """Likewise, but if the names mean no blank disks, the only blank ones take their place."""
+
+
+class ListState(StrEnum):
+    """What the machine's last list says about its present boot."""
+
+    OUTDATED = "outdated"
+    """There is none, or the machine has booted again since."""
+    CURRENT = "current"
+    UNCONFIRMED = "unconfirmed"
+    """It is current, but the installer wants its answer file without having listed the disks itself."""
 
 
 @frozen(kw_only=True)
@@ -77,14 +112,8 @@ class DiskSelection:
     Empty: the names are resolved when the machine reports its disks.
     """
     chosen_from: DiskList = DiskList()
-    expects_list: bool = False
-    """The checks have promised that provd sees the disks before the installer gets its answer file."""
-    boots_original: bool = False
-    """The checks have shown the boot mode `original`, in which only serial numbers can select disks."""
-    only_blank: bool = False
-    """The names are from before a change of hardware, so an operator has to select a disk with data."""
-    takes_blank: bool = False
-    """With `only_blank`: if the names mean no blank disks, the only blank ones take their place."""
+    listing: Listing = Listing.NONE
+    pick: Pick = Pick.NAMED
     spared: tuple[str, ...] | None = ()
     """These disks of a dead node may have data, even if they look blank. None: any disk may."""
     spares_used: bool = False
@@ -93,8 +122,7 @@ class DiskSelection:
     """The old system disks of a move. Not even an operator can select them."""
     seen: DiskList | None = None
     """The last list of the machine during this rebuild."""
-    current: bool = False
-    """The machine has not booted again since `seen`."""
+    list_state: ListState = ListState.OUTDATED
     installer_disks: tuple[Disk, ...] | None = None
     """What the installer has listed in this boot. It counts once its machine is known to be the host."""
     asked: bool = False
@@ -103,31 +131,24 @@ class DiskSelection:
     """The UEFI entries for PXE boot that come before the disks, until the installer changes that."""
     by_operator: bool = False
     """An operator has selected `chosen` from the list of the machine."""
-    unlisted: bool = False
-    """The installer has requested its answer file in this boot, but its list has not arrived."""
     system: NewSystem = Factory(NewSystem)
     """The new system, with which the kept disks must not conflict. It is set when the live system reports."""
     erase_too: tuple[Disk, ...] = ()
     """Obstacles in `chosen_from` that an operator has discarded, until they are reported as blank."""
     keep: tuple[Disk, ...] = ()
     """Obstacles in `chosen_from` that an operator has accepted."""
-    accepted: tuple[Content, ...] | None = None
-    """The data that the checks have seen on these disks. provd asks about any other. None: it does not."""
+    clearance: Clearance | None = None
+    """What may be erased without a question. None: whatever the names select, as in a replacement."""
 
     @classmethod
     def shown(
-        cls,
-        names: Sequence[str],
-        known: Sequence[Disk] | None,
-        *,
-        expects_list: bool = False,
-        boots_original: bool = False,
+        cls, names: Sequence[str], known: Sequence[Disk] | None, listing: Listing = Listing.NONE
     ) -> "DiskSelection":
         """Create a selection with the disks that `names` mean among those known before the rebuild.
 
         If that is unclear, no disk is chosen yet.
         """
-        selection = cls(names=tuple(names), expects_list=expects_list, boots_original=boots_original)
+        selection = cls(names=tuple(names), listing=listing)
         with suppress(UnclearDisk):
             disks = tuple(known or ())
             return evolve(selection, chosen=resolve(names, disks), chosen_from=DiskList(disks))
@@ -142,24 +163,25 @@ class DiskSelection:
         return chosen
 
     def check_data(self, targets: Sequence[Disk]) -> None:
-        """Raise `UnclearDisk` if the disks to erase, in the order of `chosen`, hold data that nobody gave up.
-
-        A serial number gives up a disk whose contents no plan has shown.
-        """
-        if self.accepted is None or self.by_operator:
+        """Raise `UnclearDisk` if the owner has to decide about one of the disks to erase."""
+        if self.clearance is None or self.by_operator:
             return
-        for disk, shown in zip(targets, self.chosen or targets, strict=True):
-            was_read = bool(self.chosen) and (shown.contents is not None or shown.system)
-            if _is_among(disk, self.stable_names) and not was_read:
-                continue
-            held = owner_data(shown if disk.contents is None else disk)
-            if data := tuple(item for item in held if item not in self.accepted):
-                raise UnclearDisk(holds(disk, data))
+        shown = self.chosen or (None,) * len(targets)
+        if objections := list(filter(None, map(self.clearance.objection, targets, shown))):
+            raise UnclearDisk("; ".join(objections))
 
     @property
-    def stable_names(self) -> list[str]:
-        """Those of `names` that mean one disk in each boot: serial numbers and links."""
-        return [name for name in self.names if form_of(name) in (NameForm.SERIAL, NameForm.LINK)]
+    def expects_list(self) -> bool:
+        return self.listing is Listing.EXPECTED
+
+    @property
+    def boots_original(self) -> bool:
+        return self.listing is Listing.ORIGINAL
+
+    @property
+    def current(self) -> bool:
+        """Whether the machine has not booted again since its last list."""
+        return self.list_state is not ListState.OUTDATED
 
     @property
     def knows_kept_disks(self) -> bool:
@@ -180,7 +202,9 @@ class DiskSelection:
 
         The live system has fewer drivers than the installer, so it can miss a disk.
         """
-        if self.unlisted and (used := next((disk for disk in chosen if not disk.blank), None)):
+        if self.list_state is ListState.UNCONFIRMED and (
+            used := next((disk for disk in chosen if not disk.blank), None)
+        ):
             raise UnclearDisk(
                 f"{used.described} {_data(used)}, and the installer has not said whether there are more disks"
             )
@@ -197,7 +221,7 @@ class DiskSelection:
 
         Raises `UnclearDisk` if they are ambiguous, or could erase data that an operator has to decide about.
         """
-        if self.only_blank:
+        if self.pick is not Pick.NAMED:
             return self._resolve_blank(found.disks)
         chosen = resolve(self.names, found.disks)
         if doubtful := ambiguously_named(self.names, chosen, found.disks):
@@ -207,14 +231,14 @@ class DiskSelection:
             )
         for disk in chosen:
             is_spared = self._is_spared(disk) or (self.spares_used and not disk.blank)
-            if is_spared and not _is_among(disk, self.stable_names):
+            if is_spared and not _is_among(disk, stable_names(self.names)):
                 raise UnclearDisk(f"{disk.described} {_data(disk)}, and the old system may have used it")
         return chosen
 
     def _resolve_blank(self, disks: Sequence[Disk]) -> tuple[Disk, ...]:
         """Return the named disks if they are blank and safe to erase, or raise `UnclearDisk`.
 
-        With `takes_blank`, other blank disks take their place if their number and sizes fit.
+        With `ANY_BLANK`, other blank disks take their place if their number and sizes fit.
         """
         try:
             chosen = resolve(self.names, disks)
@@ -226,7 +250,7 @@ class DiskSelection:
             chosen = ()
         if not problem:
             return chosen
-        if not self.takes_blank:
+        if self.pick is not Pick.ANY_BLANK:
             raise UnclearDisk(problem)
         free = tuple(
             disk
@@ -256,7 +280,7 @@ class DiskSelection:
     @property
     def new_names(self) -> tuple[str, ...]:
         """The serial numbers of the disks that an operator or a replacement has put in place of `names`."""
-        if not self.by_operator and not self.only_blank:
+        if not self.by_operator and self.pick is Pick.NAMED:
             return ()
         erased = self.erased
         among = self.latest.disks
@@ -322,7 +346,7 @@ class DiskSelection:
 
         The installer does not wait long for an operator.
         """
-        return self.installer_disks is not None or self.unlisted
+        return self.installer_disks is not None or self.list_state is ListState.UNCONFIRMED
 
     @property
     def latest(self) -> DiskList:
@@ -344,36 +368,30 @@ class DiskSelection:
         left = (
             disk for disk in self.erase_too if (now := found.find(disk, self.chosen_from)) and not now.blank
         )
-        after = evolve(self, seen=found, current=True, erase_too=tuple(left))
+        state = self.list_state if self.current else ListState.CURRENT
+        after = evolve(self, seen=found, list_state=state, erase_too=tuple(left))
         if after.question:
             return evolve(after, asked=True)
         if self.chosen:
             return after
-        return evolve(after, chosen=after.erased, chosen_from=found).accepting(after.erased)
-
-    def accepting(self, disks: Sequence[Disk]) -> "DiskSelection":
-        """Return the selection with the data on these disks added to `accepted`."""
-        if self.accepted is None:
-            return self
-        data = (item for disk in disks for item in owner_data(disk))
-        return evolve(self, accepted=tuple(dict.fromkeys((*self.accepted, *data))))
+        return evolve(after, chosen=after.erased, chosen_from=found)
 
     def after_answer_request(self, new_boot: str) -> "DiskSelection":
         """Return the selection after the installer requests its answer file, using the installer's disk list.
 
         `new_boot` names this boot if the live system has not done so.
         """
-        if self.installer_disks is None:
-            return evolve(self, unlisted=True).after_list(self.latest) if self.current else self
-        if self.unlisted:
-            return evolve(self, unlisted=False).after_answer_request(new_boot)
-        if self.current:
-            return self.after_list(DiskList(self.installer_disks, self.latest.boot).completed_by(self.latest))
-        return self.after_list(DiskList(self.installer_disks, new_boot))
+        listed = self.installer_disks
+        if self.list_state is ListState.OUTDATED:
+            return self if listed is None else self.after_list(DiskList(listed, new_boot))
+        if listed is None:
+            return evolve(self, list_state=ListState.UNCONFIRMED).after_list(self.latest)
+        completed = DiskList(listed, self.latest.boot).completed_by(self.latest)
+        return evolve(self, list_state=ListState.CURRENT).after_list(completed)
 
     def after_restart(self) -> "DiskSelection":
         """Return the selection after the machine has rebooted, which makes its disk lists outdated."""
-        return evolve(self, current=False, installer_disks=None, unlisted=False)
+        return evolve(self, list_state=ListState.OUTDATED, installer_disks=None)
 
     def decided(
         self, keys: Sequence[str], erase_too: Sequence[str] = (), keep: Sequence[str] = ()

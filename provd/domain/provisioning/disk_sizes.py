@@ -8,7 +8,7 @@ from attrs import evolve, frozen
 
 from provd.domain.disks.names import NameForm, form_of
 from provd.domain.disks.recognition import is_called
-from provd.domain.disks.selection import DiskSelection
+from provd.domain.disks.selection import DiskSelection, Pick
 from provd.domain.provisioning.disk_options import DiskOptions, LvmOptions
 from provd.domain.provisioning.layout import Layout
 
@@ -33,7 +33,7 @@ class NewDisk:
             is_old = all(any(is_called(disk, name) for name in old.disks) for disk in disks)
             return cls(min(disk.size for disk in disks) / GIB, not is_old)
         serials = {name for name in selection.names if form_of(name) is NameForm.SERIAL}
-        return cls(0, selection.only_blank or not serials <= set(old.disks))
+        return cls(0, selection.pick is not Pick.NAMED or not serials <= set(old.disks))
 
 
 def fitted(options: DiskOptions, old: Layout, disk: NewDisk) -> DiskOptions:

@@ -48,10 +48,13 @@ class ClusterCreator:
     app_state: AppState
     rebuilds: RebuildStarter
 
-    async def check(self, request: ClusterRequest) -> list[tuple[PreflightReport, RebuildFacts]]:
+    async def check(
+        self, request: ClusterRequest, disks: tuple[str, ...] = ()
+    ) -> list[tuple[PreflightReport, RebuildFacts]]:
         """Validate the request, and return the preflight report and facts of each host.
 
-        It starts nothing. Raises `Invalid` and `Conflict`.
+        It starts nothing. `disks` are those that the owner has selected for its only host. Raises `Invalid`
+        and `Conflict`.
         """
         parse_cluster_name(request.name)
         check_selection(request.hosts)
@@ -68,19 +71,23 @@ class ClusterCreator:
             if request.test_minutes:
                 self.rebuilds.require_test(host.id)
         collect = self.rebuilds.preflight.collect
-        all_facts = [await collect(host_id, new_cluster=request.name) for host_id in request.hosts]
+        all_facts = [
+            await collect(host_id, new_cluster=request.name, disks=disks) for host_id in request.hosts
+        ]
         return [(run_checks(facts), facts) for facts in all_facts]
 
-    async def start(self, request: ClusterRequest, by: str) -> Sequence[Operation]:
+    async def start(
+        self, request: ClusterRequest, by: str, disks: tuple[str, ...] = ()
+    ) -> Sequence[Operation]:
         """Record the planned cluster, start a rebuild of each host, and return those operations.
 
         Nothing starts if the checks block a host: that raises `BlockedByChecks`. If the first rebuild is
         refused, the plan is deleted. If a later one is refused, that is only logged.
         """
-        for report, _ in await self.check(request):
+        for report, _ in await self.check(request, disks):
             report.raise_if_blocked()
         first = request.hosts[0]
-        rebuild = RebuildRequest(test_minutes=request.test_minutes)
+        rebuild = RebuildRequest(test_minutes=request.test_minutes, disks=disks)
 
         def plan(change: Change) -> None:
             """Store the planned cluster with its repository choice, and log it."""

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
 from typing import Annotated
 
 import trio
@@ -186,12 +187,13 @@ class MachineAdder:
         future = evolve(host, hostname=request.hostname, options=self._options(host, request))
         # The first check avoids contacting a node of that name. The second uses the cluster's newest list.
         self.app_state.store.read(lambda db: self._check_values(db, host, request))
-        facts = await self.rebuilds.preflight.collect(host_id, future=future)
+        collect = partial(self.rebuilds.preflight.collect, host_id, disks=request.disks)
+        facts = await collect(future=future)
         self.app_state.store.read(lambda db: self._check_values(db, host, request))
         network = await self._network_like(facts, request)
         if network is not None:
             future = evolve(future, options=network.given_to(future.options))
-            facts = await self.rebuilds.preflight.collect(host_id, future=future)
+            facts = await collect(future=future)
         facts = evolve(
             facts,
             choices=evolve(
@@ -277,13 +279,15 @@ class MachineAdder:
         host, identity = await self.app_state.change(prepare)
         try:
             if request.new_cluster is None:
-                wanted = RebuildRequest(force=request.force, accept_untested=request.accept_untested)
+                wanted = RebuildRequest(
+                    force=request.force, disks=request.disks, accept_untested=request.accept_untested
+                )
                 operation = await self.rebuilds.start(host_id, wanted, by)
             else:
                 new = ClusterRequest(
                     name=request.new_cluster, hosts=(host_id,), subscription=request.subscription
                 )
-                operation = (await self.creator.start(new, by))[0]
+                operation = (await self.creator.start(new, by, request.disks))[0]
         except ProvdError:
             with trio.move_on_after(WRITE_SECONDS, shield=True):
                 await self.app_state.change(lambda change: _restore(change, host, identity))

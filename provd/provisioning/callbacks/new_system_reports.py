@@ -62,7 +62,7 @@ class NewSystemReports:
         wanted = self.app_state.store.read(lambda db: operations.management_mac(db, active.operation.id))
         selection = self.app_state.store.read(lambda db: self.disks.selection(db, active))
         reported = selection.installed(report.disks).disks
-        disks = tuple(evolve(disk, contents=None, root_pool=()) for disk in reported)
+        disks = tuple(disk.without_contents() for disk in reported)
         names_disks = any(disk.system for disk in disks)
 
         def write(change: Change) -> Host:

@@ -48,6 +48,7 @@ from provd.provisioning.preflight.new_node_facts import NewNodeReader
 from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.other_boot_servers import OtherBootServers
 from provd.provisioning.preflight.restore_facts import RestorationReader
+from provd.provisioning.preflight.unfinished_systems import UnfinishedSystems
 from provd.provisioning.preflight.unknown_systems import UnknownSystems
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.api.client import LoginRefused
@@ -100,6 +101,7 @@ class Preflight:
     _last_refusal: Callable[[Host], Refusal | None] = lambda host: None
     _image_processor: Callable[[Image | None], Processor | None] = lambda image: None
     _unknown_systems: UnknownSystems | None = None
+    _unfinished_systems: UnfinishedSystems | None = None
     _refusal: Callable[[], str] = str
     """Returns why provd changes no machine at all, or an empty text."""
     _other_boot_servers: OtherBootServers | None = None
@@ -205,6 +207,8 @@ class Preflight:
                     new_cluster=new_cluster,
                 ),
             )
+            if self._unfinished_systems is not None:
+                facts = await self._unfinished_systems.add_to(facts)
             facts = await self.stop_facts_reader.add_to(facts, facts.stop_request)
             facts = await self._restoration.add_to(facts, restore, password, keep_root_password)
             if self._new_node is not None:
@@ -309,7 +313,8 @@ class Preflight:
         boot_mode = self._boot_mode(image, self._server_types.boot_choice(host))
         is_live_stuck = boot_mode is BootMode.LIVE and image is not None and self._is_live_stuck(host, image)
         plan = plan_or_reason(self._config, server_type, host)
-        known = known_system(db, host, now(), plan.disks if isinstance(plan, InstallPlan) else ())
+        names = plan.disks if isinstance(plan, InstallPlan) else ()
+        known = known_system(db, host, names, is_read=boot_mode is BootMode.LIVE)
         machine = report.hardware if (report := hardware.get(db, host_id)) is not None else None
         if machine is not None and known.disks is not None and future is None:
             machine = evolve(machine, disks=known.disks)
@@ -369,17 +374,19 @@ class Preflight:
             addressing=AddressFacts(
                 others=tuple(_as_other_host(other) for other in hosts.everyone(db) if other.id != host_id)
             ),
-            choices=RebuildChoices(drain=drain),
+            choices=RebuildChoices(drain=drain, disks=disks),
         )
 
     async def _find_unknown_system(self, facts: RebuildFacts, lookup: Lookup) -> str:
         """Return the address at which the host runs a Proxmox system that provd does not know.
 
-        Empty if there is none. A host with a known IP address or a node is not probed. A configuration backup
-        says nothing: the machine may have got another system while its host was removed.
+        Empty if there is none. A host with a known IP address or a node is not probed, nor one whose
+        unfinished system the live system would recognize. A configuration backup says nothing: the machine
+        may have got another system while its host was removed.
         """
         is_known = facts.host.ip is not None or facts.cluster_node is not None or lookup.found is not None
-        if self._unknown_systems is None or is_known:
+        is_recognized = bool(facts.old_system.known.clearance.own_tables) and facts.boots_live_system
+        if self._unknown_systems is None or is_known or is_recognized:
             return ""
         known = {str(address) for other in facts.addressing.others for address in other.addresses}
         known |= {node.address for node in self._store.read(stored_nodes.everyone)}

@@ -152,6 +152,8 @@ class RebuildChoices:
     accept_untested: tuple[Untested, ...] = ()
     chooses_system: bool = False
     """Whether the request itself names the file system and the disks."""
+    disks: tuple[str, ...] = ()
+    """Those that the request names instead of the configured ones."""
     new_cluster: str = ""
     """The name of the cluster that provd creates, until it exists."""
     is_move: bool = False

@@ -17,7 +17,7 @@ from provd.domain.checks import Check, blocked, warning
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.contents import RUNNING_SYSTEM, Content
-from provd.domain.disks.selection import DiskSelection
+from provd.domain.disks.selection import DiskSelection, Listing
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoPlan
 from provd.domain.guests.infrastructure_guests import Service
@@ -171,10 +171,7 @@ class RebuildFacts(StopFacts):
         if self.choices.is_move:
             return DiskSelection(names=(), chosen=tuple(disk for disk in self.disks or () if disk.system))
         names = self.plan.disks if isinstance(self.plan, InstallPlan) else ()
-        mode = self.installer.boot_mode
-        return DiskSelection.shown(
-            names, self.disks, expects_list=mode.has_relay, boots_original=mode is BootMode.ORIGINAL
-        )
+        return DiskSelection.shown(names, self.disks, Listing.of(self.installer.boot_mode))
 
     @property
     def erased(self) -> tuple[str, ...]:

@@ -13,6 +13,7 @@ from provd.provisioning.preflight.other_boot_servers import OtherBootServers
 from provd.provisioning.preflight.other_nodes import OtherNodesReader
 from provd.provisioning.preflight.restore_facts import RestorationReader
 from provd.provisioning.preflight.secure_boot_facts import SecureBootReader
+from provd.provisioning.preflight.unfinished_systems import UnfinishedSystems
 from provd.provisioning.preflight.unknown_systems import UnknownSystems
 from provd.proxmox.parts import ProxmoxParts
 from provd.store.parts import CoreParts
@@ -61,4 +62,5 @@ def build_preflight(
         ),
         other_boot_servers=OtherBootServers(config, baremetal.boot),
         unknown_systems=UnknownSystems(config, neighbours.addresses_of),
+        unfinished_systems=UnfinishedSystems(core.store, proxmox.temporary_keys),
     )

@@ -8,12 +8,12 @@ from provd.baremetal import boot_steps
 from provd.baremetal.progress.failures import RETRY
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.identity import HostIdentity, Identity
-from provd.domain.disks.selection import DiskSelection
+from provd.domain.disks.selection import DiskSelection, Listing
 from provd.domain.errors import Conflict, Reason
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, Outcome
-from provd.domain.provisioning.boot_mode import BootChoice, BootMode
+from provd.domain.provisioning.boot_mode import BootChoice
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.provisioning.rebuild.operation import REBUILD
@@ -53,11 +53,7 @@ def _start(
     machine = Identity(uuid=test.vm.uuid, serials=(test.vm.serial,))
     identities.put(db, host.id, HostIdentity(known=machine, confirmed=True))
     mode = services[DiskWipe].installer_access.boot_mode(image, host.options.boot_mode or BootChoice.AUTO)
-    selection = DiskSelection(
-        names=test.vm.system_disks(test.model.disks),
-        expects_list=mode.has_relay,
-        boots_original=mode is BootMode.ORIGINAL,
-    )
+    selection = DiskSelection(names=test.vm.system_disks(test.model.disks), listing=Listing.of(mode))
     disk_selections.put(db, operation.id, selection)
     services.keys.create(change, operation)
     message = f"test installation of {test.image} for {test.model.name} started by {operation.started_by}"

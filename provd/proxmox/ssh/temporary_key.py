@@ -9,7 +9,7 @@ from attrs import frozen
 from provd.config.provisioning import SshSection
 from provd.domain.activity import Event
 from provd.domain.errors import ConfigError, SshFailed, StoreError
-from provd.domain.hosts import IPAddress, OperationId
+from provd.domain.hosts import Host, IPAddress, OperationId
 from provd.domain.operations import Operation
 from provd.domain.provisioning.manual_install import ManualInstall
 from provd.proxmox.context import OperationContext
@@ -102,13 +102,23 @@ class TemporaryKeys:
             address=address,
             port=port,
             user=self._section.user,
-            key=KeyPair(
-                seed=self._seal.open(sealed.sealed, _seal_context(owner)),
-                comment=_comment(owner),
-            ),
+            key=self._open(sealed, owner),
             host_keys=host_keys,
             key_expires=self.expiry(context),
         )
+
+    def kept_ssh(self, db: Db, host: Host) -> HostSsh | None:
+        """Return SSH access to the system of a failed rebuild, or None if no key was kept for a retry."""
+        retry = rejoins.of(db, host.id, now())
+        host_keys = hosts.host_keys(db, host.id)
+        if retry is None or host.ip is None or not host_keys:
+            return None
+        key = self._open(retry.key, retry.operation_id)
+        section = self._section
+        return HostSsh(address=host.ip, port=section.port, user=section.user, key=key, host_keys=host_keys)
+
+    def _open(self, sealed: SealedKey, owner: OperationId) -> KeyPair:
+        return KeyPair(seed=self._seal.open(sealed.sealed, _seal_context(owner)), comment=_comment(owner))
 
     def expiry(self, context: OperationContext) -> datetime | None:
         """Return when the host stops accepting the temporary key, or None if provd has removed it."""

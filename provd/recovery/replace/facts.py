@@ -18,7 +18,7 @@ from provd.domain.cluster.config_backup import CephServices, ConfigBackup
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import BY_ID, parse_disk, whole_disk
 from provd.domain.disks.recognition import stable_name
-from provd.domain.disks.selection import DiskSelection
+from provd.domain.disks.selection import DiskSelection, Pick
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests
@@ -201,12 +201,11 @@ class ReplacementFacts:
         shown = evolve(self.newcomer.disk_selection, moved_from=moved_from)
         if self.request.disks:
             return self._sparing_unnamed(shown)
+        was_on_usb = any(disk.system and disk.usb for disk in self.old_disks)
         return DiskSelection(
             names=shown.names,
-            expects_list=shown.expects_list,
-            boots_original=shown.boots_original,
-            only_blank=True,
-            takes_blank=not any(disk.system and disk.usb for disk in self.old_disks),
+            listing=shown.listing,
+            pick=Pick.NAMED_IF_BLANK if was_on_usb else Pick.ANY_BLANK,
             spared=self._spared(),
             moved_from=moved_from,
         )

@@ -1,17 +1,19 @@
 """What provd knows about the systems that it has installed."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 from hashlib import sha256
 
 from attrs import frozen
 
-from provd.domain.baremetal.hardware import Disk
+from provd.domain.baremetal.hardware import Disk, Hardware
 from provd.domain.baremetal.wipe import DiskState
-from provd.domain.hosts import Host, OperationId
+from provd.domain.hosts import Host, Mac, OperationId
+from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
 from provd.store.baremetal import wipes
 from provd.store.database import Db, timestamp
+from provd.store.json_columns import from_json
 from provd.store.rows import from_row
 
 
@@ -63,6 +65,24 @@ def was_set_up(db: Db, host: Host, installation: Installation) -> bool:
         (host.id, installation.operation_id, installation.line),
     )
     return found.fetchone() is not None or _has_run_since(db, host, timestamp(installation.started_at))
+
+
+def was_used(db: Db, host: Host) -> bool:
+    """Whether the host has ever had a system that was set up."""
+    is_known = host.state is State.READY or was_node(db, host)
+    return is_known or any(was_set_up(db, host, installation) for installation in installations(db, host))
+
+
+def of_other_hosts(db: Db, host: Host) -> Iterator[tuple[Mac, list[Disk]]]:
+    """Yield the MAC address and the known system disks of each other host, also if it was removed."""
+    rows = db.execute(
+        """SELECT mac, hardware FROM removed_hosts WHERE had_system
+           UNION ALL SELECT mac, report FROM hosts JOIN hardware ON host_id = id WHERE id != ?""",
+        (host.id,),
+    )
+    for mac, report in rows.fetchall():
+        disks = from_json(report, Hardware).disks if report is not None else None
+        yield Mac(mac), [disk for disk in disks or () if disk.system]
 
 
 def is_erased(

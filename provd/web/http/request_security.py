@@ -126,7 +126,7 @@ ROUTES = (
     RouteClass(r"/api/hosts/{}/first-boot-script", Plane.MACHINE, 0),
     RouteClass(r"/api/hosts/{}/phone-home", Plane.MACHINE, 16 * KIB),
     RouteClass(r"/api/hosts/{}/live-system/installer-disks", Plane.MACHINE, 512 * KIB),
-    RouteClass(r"/api/hosts/{}/live-system/{}", Plane.MACHINE, 64 * KIB),
+    RouteClass(r"/api/hosts/{}/live-system/{}", Plane.MACHINE, 128 * KIB),
     RouteClass(r"/sign-in|/sign-out", Plane.PUBLIC, 4 * KIB, Body.FORM, page=True),
     RouteClass(r"/static/.+|/favicon\.ico|/healthz", Plane.PUBLIC, 0),
     RouteClass(r"/api/images/uploads/{}", Plane.OPERATOR, 1024 * KIB, Body.CHUNK, write=Role.ADMIN),

@@ -8,14 +8,14 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import LUKS, LVM, ZFS, Content, may_have_zfs
 from provd.domain.disks.kept import NewSystem
 from provd.domain.disks.resolution import UnclearDisk
-from provd.domain.disks.selection import DiskList, DiskSelection
+from provd.domain.disks.selection import DiskList, DiskSelection, Listing
 
 TANK = Disk(device="/dev/sda", serial="TANK01", size=4 << 40, contents=(Content(ZFS, "tank"),))
 MISSED = Disk(device="/dev/sdb", serial="MISSED01")
 
 
 def inspected(name, *disks, **more):
-    return DiskSelection(names=(name,), expects_list=True, **more).after_list(DiskList(disks, "boot"))
+    return DiskSelection(names=(name,), listing=Listing.EXPECTED, **more).after_list(DiskList(disks, "boot"))
 
 
 def listed(selection, *disks):

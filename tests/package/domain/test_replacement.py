@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 
 from provd.domain.baremetal.hardware import Disk, Link
 from provd.domain.disks.contents import ZFS, Content
-from provd.domain.disks.selection import DiskList, DiskSelection
+from provd.domain.disks.selection import DiskList, DiskSelection, Pick
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
 from provd.domain.recovery.replace import check_nic_mapping, propose_nic_mapping
@@ -77,7 +77,7 @@ def test_after_a_change_of_hardware_only_a_blank_disk_is_erased_without_a_questi
         Disk(device="/dev/sda", serial="WD1234", contents=contents),
         Disk(device="/dev/nvme0n1", serial="S1234"),
     )
-    selection = DiskSelection(names=(name,), only_blank=True).after_list(DiskList(disks, "boot"))
+    selection = DiskSelection(names=(name,), pick=Pick.NAMED_IF_BLANK).after_list(DiskList(disks, "boot"))
     assert bool(selection.question) == asks
     assert selection.erased == (() if asks else disks[:1])
     if asks:
@@ -109,7 +109,7 @@ def blank(letter, **more):
     ],
 )
 def test_the_only_blank_disks_need_no_question_and_are_remembered(names, disks, erased):
-    before = DiskSelection(names=tuple(names), only_blank=True, takes_blank=True, spared=("RAW1234",))
+    before = DiskSelection(names=tuple(names), pick=Pick.ANY_BLANK, spared=("RAW1234",))
     found = DiskList(tuple(disks), "boot")
     after = before.after_list(found)
     assert bool(after.question) == (not erased)
@@ -121,4 +121,4 @@ def test_the_only_blank_disks_need_no_question_and_are_remembered(names, disks, 
 def test_a_disk_is_remembered_if_an_operator_has_chosen_it_and_not_if_its_name_fits():
     found = DiskList((blank("a"), blank("b")), "boot")
     assert DiskSelection(names=("DEAD1",)).after_list(found).decided(["NEWb"]).new_names == ("NEWb",)
-    assert DiskSelection(names=("/dev/sda",), only_blank=True).after_list(found).new_names == ()
+    assert DiskSelection(names=("/dev/sda",), pick=Pick.NAMED_IF_BLANK).after_list(found).new_names == ()

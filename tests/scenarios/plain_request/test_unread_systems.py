@@ -7,6 +7,7 @@ from attrs import evolve
 
 from deploy.lab.machine.data_disks import Kind, read_data, write_data
 from deploy.lab.machine.hardware import gpu_node
+from deploy.lab.machine.machine import Phase
 from provd.domain.activity import Event
 from provd.domain.cluster.config_backup import NodeFacts
 from provd.domain.lifecycle import State
@@ -14,15 +15,10 @@ from provd.provisioning.preflight.known_system import known_system
 from provd.store import hosts
 from provd.store.database import now
 from provd.store.host_os import config_backup
+from scenarios.plain_request.histories import abandon, backdate, erase, install
 from scenarios.plain_request.refusals import refusal
 
 pytestmark = pytest.mark.simulated
-
-
-def is_used_after(world, host, hours, disks=("/dev/nvme0n1",)):
-    at = now() + timedelta(hours=hours)
-    known = world.daemon.parts.store.read(lambda db: known_system(db, hosts.get(db, host["id"]), at, disks))
-    return known.may_have_been_used
 
 
 async def tower(world, disk=None):
@@ -33,76 +29,85 @@ async def tower(world, disk=None):
     return machine, await world.register(machine, options=options)
 
 
-async def install(world, machine, host, *, fails=False, **request):
-    machine.faults.write_error = fails
-    operation = await world.rebuild(host, **request)
-    world.power_on(machine)
-    assert (await world.until_over(operation))["outcome"] == ("failed" if fails else "done")
-    await world.power_off(machine)
-    return operation
+def is_used(world, host, disks, *, is_read):
+    read = world.daemon.parts.store.read
+    return read(
+        lambda db: known_system(db, hosts.get(db, host["id"]), disks, is_read=is_read)
+    ).may_have_been_used
 
 
-async def abandon(world, machine, host):
-    """Install the host, and cancel that during its first boot."""
-    operation = await world.rebuild(host)
-    world.power_on(machine)
-    await world.hold_at(machine, host, State.FIRST_BOOT)
-    await world.call("POST", f"/api/operations/{operation['id']}/cancel")
-    world.release()
-    await world.until_over(operation)
-    await world.power_off(machine)
+async def test_without_the_live_system_an_abandoned_system_counts_as_unused_for_a_day(world):
+    machine, host = await tower(world)
+    disks = (machine.hardware.disks[0].serial,)
+    await abandon(world, machine, host)
+    await abandon(world, machine, host)
+    assert not is_used(world, host, disks, is_read=False)
+
+    await backdate(world, days=2)
+
+    assert (is_used(world, host, disks, is_read=True), is_used(world, host, disks, is_read=False)) == (
+        False,
+        True,
+    )
+    await erase(world, machine, host, machine.hardware.disks[0])
+    assert not is_used(world, host, disks, is_read=False)
 
 
-async def erase(world, machine, host, *disks):
-    body = {"hostname": host["hostname"], "disks": [disk.serial for disk in disks]}
-    wipe = await world.call("POST", f"/api/hosts/{host['id']}/wipe", body, expect=202)
-    world.power_on(machine)
-    assert (await world.until_over(wipe))["outcome"] == "done"
-    await world.power_off(machine)
-
-
-@pytest.mark.parametrize("state", [State.INSTALLING, State.FIRST_BOOT])
-async def test_a_system_that_was_not_set_up_counts_as_unused_for_a_day(world, state):
+@pytest.mark.parametrize("answers", [True, False])
+async def test_a_failed_zfs_system_is_erased_unasked_only_if_provd_can_log_in(world, answers):
     machine = world.machine()
     await world.start()
-    host = await world.register(machine, options={"cluster": "none"})
-    operation = await world.rebuild(host)
+    host = await world.register(machine, options={"filesystem": "zfs", "raid": "raid0"})
+    world.set_faults(udp_blocked=True)
+    first = await world.rebuild(host)
     world.power_on(machine)
-    await world.hold_at(machine, host, state)
-    await world.call("POST", f"/api/operations/{operation['id']}/cancel")
-    world.release()
-    await world.until_over(operation)
+    await world.time_out_join(first)
+    with world.cluster.edit() as state:
+        state.nodes.pop(host["hostname"], None)
+    if not answers:
+        await world.power_off(machine)
 
-    assert (is_used_after(world, host, 23), is_used_after(world, host, 25)) == (False, True)
-    await world.daemon.parts.store.write(lambda db: db.execute("DELETE FROM activity"))
-    assert is_used_after(world, host, 25)
+    operation = await world.rebuild(host)
+    await world.power_off(machine)
+    world.power_on(machine)
 
-
-@pytest.mark.parametrize("had_system", [False, True])
-async def test_a_machine_stays_new_while_each_installer_has_failed(world, had_system):
-    machine, host = await tower(world)
-    if had_system:
-        await abandon(world, machine, host)
+    if answers:
+        await world.until(host, State.INSTALLING, State.INSTALLED, State.FIRST_BOOT, State.JOINING)
     else:
-        await install(world, machine, host, fails=True)
-    await install(world, machine, host, fails=True)
-
-    disks = (machine.hardware.disks[0].serial,)
-    assert (is_used_after(world, host, 23, disks), is_used_after(world, host, 1000, disks)) == (
-        False,
-        had_system,
-    )
+        await world.reported(operation, Event.DISKS_UNDECIDED, "cannot look for guests")
 
 
-async def test_erasing_the_disk_of_two_abandoned_installations_is_enough(world):
+async def test_the_system_of_a_cancelled_installation_is_no_unknown_system(world):
+    machine = world.machine()
+    await world.start()
+    address = {"cidr": f"{machine.ip}/24", "gateway": "127.77.1.254", "dns": "127.77.1.254"}
+    host = await world.register(machine, options={"cluster": "none", "address": address})
+    first = await world.rebuild(host)
+    world.power_on(machine)
+    await world.hold_at(machine, host, State.INSTALLED)
+    await world.call("POST", f"/api/operations/{first['id']}/cancel")
+    world.release()
+    await machine.wait_phase(Phase.IDLE)
+    await backdate(world, days=2)
+
+    operation = await world.rebuild(host)
+    await world.power_off(machine)
+    world.power_on(machine)
+
+    assert (await world.until_over(operation))["outcome"] == "done"
+
+
+async def test_a_renamed_host_keeps_its_system_although_its_disk_is_named(world):
     machine, host = await tower(world)
-    await abandon(world, machine, host)
-    await abandon(world, machine, host)
-    assert is_used_after(world, host, 25)
+    await install(world, machine, host)
+    await world.call("DELETE", f"/api/hosts/{host['id']}", expect=204)
+    renamed = await world.register_with_disk(machine, cluster="none")
 
-    await erase(world, machine, host, machine.hardware.disks[0])
+    operation = await world.rebuild(renamed)
+    world.power_on(machine)
 
-    assert not is_used_after(world, host, 25)
+    await world.reported(operation, Event.DISKS_UNDECIDED, "removed host")
+    assert machine.wipes() == 1
 
 
 async def test_a_repetition_asks_about_the_pool_that_a_request_has_spared(world):

@@ -59,17 +59,36 @@ def _backup_row(volume: str, at: float, details: dict[str, Any]) -> dict[str, An
 
 def erase(machine: Machine, names: set[str]) -> None:
     """The machine loses its storages in the pools, volume groups and top directories with these names."""
-    if not (machine.document.exists() and Cluster(Path(machine.read().cluster_dir)).document.exists()):
-        return
+    if _has_cluster(machine):
+        with cluster_of(machine).edit() as state:
+            if (storages := _storages_in(state, machine, names)) is not None:
+                contents.erase(state, machine.read().hostname, storages)
+
+
+def has_guests(machine: Machine, names: set[str]) -> bool:
+    """Whether the machine has volumes of guests in the pools and volume groups with these names."""
+    if not _has_cluster(machine):
+        return False
+    state = cluster_of(machine).read()
+    return any(
+        contents.owner_of(volume.volid)
+        for storage in _storages_in(state, machine, names) or ()
+        for volume in contents.on_storage(state, machine.read().hostname, storage)
+    )
+
+
+def _has_cluster(machine: Machine) -> bool:
+    return machine.document.exists() and Cluster(Path(machine.read().cluster_dir)).document.exists()
+
+
+def _storages_in(state: ClusterState, machine: Machine, names: set[str]) -> list[str] | None:
+    """Return the storages in the places with these names. None if another machine has become its node."""
     node = machine.read().hostname
-    with cluster_of(machine).edit() as state:
-        if node in state.nodes and state.nodes[node].root not in (None, str(machine.root.resolve())):
-            return  # Another machine has taken its place.
-        rows = map(definition, state.storages)
-        places = {
-            row["storage"]: row.get("pool") or row.get("vgname") or row.get("path", "")[1:] for row in rows
-        }
-        contents.erase(state, node, [name for name, place in places.items() if place.split("/")[0] in names])
+    if node in state.nodes and state.nodes[node].root not in (None, str(machine.root.resolve())):
+        return None
+    rows = map(definition, state.storages)
+    places = {row["storage"]: row.get("pool") or row.get("vgname") or row.get("path", "")[1:] for row in rows}
+    return [name for name, place in places.items() if place.split("/")[0] in names]
 
 
 def rename_script(machine: Machine, words: list[str]) -> int:

@@ -35,6 +35,8 @@ class Relay:
     settings: Mapping[str, str] | None
     """None: the initrd has no relay, and nothing is sent."""
     source_ip: str
+    tables: list[str] = field(init=False, factory=list)
+    """The UUIDs of the partition tables that the installer has written."""
     _lines: list[str] = field(init=False, factory=lambda: ["INFO: Starting auto installer"])
 
     async def send_disks(self, hardware: Hardware, network_entries: list[int]) -> None:
@@ -43,7 +45,10 @@ class Relay:
 
     async def log(self, *lines: str) -> None:
         self._lines.extend(lines)
-        await self._send("installer-log", "\n".join(["==> auto_installer.log <==", *self._lines, ""]))
+        tables = (f"==> table {table} <==" for table in self.tables)
+        await self._send(
+            "installer-log", "\n".join([*tables, "==> auto_installer.log <==", *self._lines, ""])
+        )
 
     async def log_failure(self, error: InstallerRefused) -> None:
         if isinstance(error, AnswerNotFetched):

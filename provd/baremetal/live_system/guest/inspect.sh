@@ -32,22 +32,22 @@ wait_for_disks() {
 
 # LVM keeps the versions of its metadata as text at the start of a physical volume. The newest one counts.
 # Those of a removed group stay there too, and each group numbers its own.
-# Prints the name of the group, and on a second line `guest_volumes` if it has some. The versions are in a ring,
-# so the last one can continue before the first.
+# The versions are in a ring, so the last one can continue before the first.
+# Prints whether the group has volumes of guests, the number of its volumes without swap, and its name.
 volume_group_on() {
     dd if="/dev/$1" bs=1M count=1 2>/dev/null | tr '\0' '\n' |
         awk '/ [{]$/ { name = $1 } /^id = / { id = $3 }
             /^seqno = / { group = id; version = $3; if ($3 > seqno[id]) { seqno[id] = $3; names[id] = name }; if (!time) last = id }
             /^(vm|base)-[0-9]+-[^ ]+ [{]$/ { guests[group " " version] = 1 }
+            /^segment_count = / && name !~ /swap/ { volumes[group " " version]++ }
             /^creation_time = / && group != "" && $3 >= time { time = $3; last = group }
-            END { print names[last]; newest = last " " seqno[last]
-                if (guests[newest] || (guests[" "] && newest == group " " version)) print "guest_volumes" }'
+            END { newest = last " " seqno[last]; rest = newest == group " " version ? " " : ""
+                print (guests[newest] || guests[rest] ? "true" : "false"), volumes[newest] + volumes[rest], names[last] }'
 }
 
 # The superblock of ext2 to ext4 has the directory on which it was last mounted.
-data_files_on() {
-    directory=$(dd if="/dev/$1" bs=8 skip=145 count=8 2>/dev/null | tr '\0' '\n' | head -n 1)
-    case $directory in /mnt/?* | /media/?* | /srv* | /data*) echo "data_files $directory" ;; esac
+last_mount_of() {
+    dd if="/dev/$1" bs=8 skip=145 count=8 2>/dev/null | tr '\0' '\n' | head -n 1 | clean
 }
 
 # is_unused_at NAME SECTOR: drives return only zeros or only ones for a MiB that was never written.
@@ -56,28 +56,36 @@ is_unused_at() {
         [ "$(tr -d '\000\377' </tmp/unused | wc -c)" = 0 ]
 }
 
-# signature_of NAME SECTORS: prints type and label of what a disk or partition holds, and nothing if it is empty.
-signature_of() {
+probed() {
+    sed -n "s/^$1=//p" /tmp/signature | head -n 1 | clean
+}
+
+# volume_on NAME SECTORS: prints a line with a `Volume` of provd/domain/disks/volumes.py, unless it is empty.
+volume_on() {
     timeout 20 /bin/blkid -p -o export "/dev/$1" >/tmp/signature 2>/dev/null
-    kind=$(sed -n 's/^TYPE=//p' /tmp/signature)
-    if [ "$kind" = LVM2_member ]; then
-        echo "$kind $(volume_group_on "$1")"
-    elif [ -n "$kind" ]; then
-        echo "$kind $(sed -n 's/^LABEL=//p' /tmp/signature)"
-        case $kind in ext[234]) data_files_on "$1" ;; esac
-        [ "$kind" != zfs_member ] || ! grep -qx LABEL=rpool /tmp/signature || pool_member "/dev/$1" >>/tmp/root-pool
-    elif ! is_unused_at "$1" 0 || ! is_unused_at "$1" $(($2 > 2048 ? $2 - 2048 : 0)); then
-        grep -q ^PTTYPE= /tmp/signature && echo partitions || echo unknown
-    fi
+    kind=$(probed TYPE) label=$(probed LABEL) mounted= guests=false count=0
+    case $kind in
+        LVM2_member)
+            volume_group_on "$1" >/tmp/group
+            read -r guests count label </tmp/group
+            label=$(echo "$label" | clean) ;;
+        ext[234]) mounted=$(last_mount_of "$1") ;;
+        zfs_member) [ "$label" != rpool ] || (pool_member "/dev/$1") >>/tmp/root-pool ;;
+        "")
+            ! is_unused_at "$1" 0 || ! is_unused_at "$1" $(($2 > 2048 ? $2 - 2048 : 0)) || return 0
+            grep -q ^PTTYPE= /tmp/signature && kind=partitions || kind=unknown ;;
+    esac
+    [ "$(probed PART_ENTRY_FLAGS)" = 0x80 ] && active=true || active=false
+    printf '{"kind": "%s", "label": "%s", "uuid": "%s", "size": %s, ' "$kind" "$label" "$(probed UUID)" $(($2 * 512))
+    printf '"table": "%s", "partition_type": "%s", ' "$(probed PTUUID)" "$(probed PART_ENTRY_TYPE)"
+    printf '"is_active": %s, "last_mount": "%s", ' $active "$mounted"
+    printf '"has_guests": %s, "logical_volumes": %s}\n' "$guests" "$count"
 }
 
 # One line for each thing on a disk. Only a disk without any line is blank.
-signatures_on() {
-    signature_of "$1" "$(text "/sys/block/$1/size")"
-    for part in "/sys/block/$1/$1"*; do
-        # Smaller partitions than 32 MiB hold boot code, or are reserved by ZFS or Windows.
-        [ ! -e "$part/size" ] || signature_of "${part##*/}" "$(text "$part/size")" |
-            if [ "$(text "$part/size")" -lt 65536 ]; then grep -vx unknown; else cat; fi
+volumes_on() {
+    for part in "/sys/block/$1" "/sys/block/$1/$1"*; do
+        [ ! -e "$part/size" ] || volume_on "${part##*/}" "$(text "$part/size")"
     done
 }
 
@@ -93,16 +101,14 @@ inspect_disk() {
     if [ "$about" != "$(cat "/tmp/seen/$1" 2>/dev/null)" ]; then
         echo "$about" >"/tmp/seen/$1"
         : >/tmp/root-pool
-        signatures_on "$1" | head -n 32 | while read -r line; do
-            printf '"%s", ' "$(echo "$line" | clean)"
-        done | sed 's/, $//' >"/tmp/seen/$1.signatures"
+        volumes_on "$1" | head -n 32 | tr '\n' , | sed 's/,$//' >"/tmp/seen/$1.volumes"
         sed 's/.*/"&"/' /tmp/root-pool | tr '\n' , | sed 's/,$//' >"/tmp/seen/$1.root-pool"
     fi
     [ "$(text "/sys/block/$1/queue/rotational")" = 0 ] && rotational=false || rotational=true
     printf '%s, "vendor": "%s", ' "${about%?}" "$(text "/sys/block/$1/device/vendor")"
     printf '"usb_serial": "%s", "rotational": %s, ' "$(usb_serial_of "$1")" $rotational
     printf '"root_pool": [%s], ' "$(cat "/tmp/seen/$1.root-pool")"
-    printf '"signatures": [%s]}' "$(cat "/tmp/seen/$1.signatures")"
+    printf '"volumes": [%s]}' "$(cat "/tmp/seen/$1.volumes")"
 }
 
 describe_machine() {
@@ -173,7 +179,7 @@ erase_obstacle() {
     done
     blockdev --flushbufs "/dev/$1"
     blockdev --rereadpt "/dev/$1"
-    [ -z "$(signatures_on "$1")" ]
+    [ -z "$(volumes_on "$1")" ]
 }
 
 # Without a DNS server in the lease, the gateway is the best proposal.

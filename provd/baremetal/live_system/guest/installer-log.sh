@@ -21,6 +21,14 @@ section() {
     "$@" <"$file" | without_secrets | cut -c 1-1000 | tail -c "$bytes"
 }
 
+# partition_tables DIRECTORY FILE: their UUIDs in udev's database, by which provd knows what this installer wrote.
+# FILE keeps them, because the installer unmounts that database at its end.
+partition_tables() {
+    cat "$1"/b* 2>/dev/null | sed -n 's/^E:ID_PART_TABLE_UUID=\(.*\)/==> table \1 <==/p' >>"$2"
+    tables=$(sort -u "$2" | head -n 64)
+    [ -z "$tables" ] || echo "$tables" | tee "$2"
+}
+
 # installer_log DIRECTORY
 installer_log() {
     section "$1/fetch_answer.log" 4000 cat

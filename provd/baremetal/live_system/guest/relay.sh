@@ -74,6 +74,7 @@ while :; do
     {
         # This comes first, so that the log below is final if the line is there.
         ! has_exited || echo '==> exited <=='
+        [ $stage = waiting ] || partition_tables $installer/run/udev/data /tmp/tables
         installer_log $installer/tmp
     } >/tmp/log
     [ ! -s /tmp/log ] || cmp -s /tmp/log /tmp/sent || { send installer-log /tmp/log && mv /tmp/log /tmp/sent; }

@@ -14,6 +14,7 @@ from provd.domain.disks.contents import CEPH as CEPH
 from provd.domain.disks.contents import KINDS, LVM, NOTHING, ZFS, Content, content
 from provd.domain.disks.contents import RUNNING_SYSTEM as RUNNING_SYSTEM
 from provd.domain.disks.pool_member import PoolMember
+from provd.domain.disks.volumes import identifies
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
 from provd.domain.provisioning.layout import Layout
@@ -25,6 +26,8 @@ from provd.system.ssh.ssh_client import Completed
 OWN_DIRECTORIES = ("/boot", "/boot/efi", "[SWAP]")
 EFI_PARTITION = ("vfat", "", "")
 """The type, label and mount point of an EFI partition that is not mounted, as on systems with ZFS."""
+
+_VOLUME = r'FSTYPE="([^"]*)" LABEL="[^"]*" MOUNTPOINT="[^"]*" TYPE="(?:disk|part)" UUID="([^"]+)"'
 
 # One paragraph each for the firmware, every NIC and every disk. A bond replaces the MAC addresses of its
 # NICs. A line with UNREAD names a program that has failed.
@@ -78,7 +81,7 @@ for device in "$r"/sys/class/block/[!fs]*/device "$r"/sys/class/block/sd*/device
         [ ! -e "$r/dev/${disk##*/}" ] || echo UNREAD=udevadm
         continue
     fi
-    records CONTENT lsblk --pairs --output NAME,FSTYPE,LABEL,MOUNTPOINT "/dev/${disk##*/}"
+    records CONTENT lsblk --pairs --output NAME,FSTYPE,LABEL,MOUNTPOINT,TYPE,UUID "/dev/${disk##*/}"
     echo "ROOT_POOL=$(lsblk --raw --output KNAME,FSTYPE,LABEL "/dev/${disk##*/}" |
         sed -n 's/ zfs_member rpool$//p' | while read -r part; do pool_member "$r/dev/$part"; done | xargs)"
 done
@@ -188,8 +191,14 @@ def _disk(device: Mapping[str, str]) -> Disk:
     sectors = device.get("SECTORS", "")
     size = int(sectors) * 512 if re.fullmatch("[0-9]{1,15}", sectors) else 0
     labels = tuple(map(PoolMember.parse, device.get("ROOT_POOL", "").split()))
+    # The live system does not look into the volumes of a group.
+    volumes = re.findall(_VOLUME, device["CONTENT"])
     return evolve(
-        Disk.of_udev(device), size=size, rotational=device.get("ROTATIONAL") != "0", root_pool=labels
+        Disk.of_udev(device),
+        size=size,
+        rotational=device.get("ROTATIONAL") != "0",
+        root_pool=labels,
+        uuids=tuple(hardware_name(uuid) for kind, uuid in volumes if identifies(kind)),
     )
 
 

@@ -19,7 +19,8 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.names import parse_disk
 from provd.domain.disks.recognition import find_again
 from provd.domain.disks.resolution import UnclearDisk
-from provd.domain.disks.selection import DiskList, DiskSelection
+from provd.domain.disks.selection import DiskList, DiskSelection, Listing
+from provd.domain.disks.volumes import Volume
 from provd.domain.hosts import Mac
 from provd.domain.provisioning.install_plan import RAIDS
 from provd.domain.text.secrets import Secret
@@ -92,7 +93,9 @@ def test_erases_the_shown_disks_or_none(serials, level, nvme, wwns, listed, boot
     machine = machine_with(serials, nvme=nvme, wwns=wwns)
     shown = machine.disks[:count]
     booted = lab.in_boot(machine, boot, "seed")
-    selection = DiskSelection.shown([disk.device for disk in shown], udev_list(machine), expects_list=listed)
+    selection = DiskSelection.shown(
+        [disk.device for disk in shown], udev_list(machine), Listing.EXPECTED if listed else Listing.NONE
+    )
     if listed:
         selection = selection.after_list(DiskList(udev_list(booted), "boot"))
     try:
@@ -125,7 +128,10 @@ def test_an_unseen_mirror_spares_disks_with_longer_serial_numbers(nvme):
 
 def live(name, serial, *signatures, gib=500, **more):
     about = {"model": "", "wwid": "", "usb": False, "rotational": False, **more}
-    return LiveDisk(device=f"/dev/{name}", serial=serial, size=gib << 30, signatures=signatures, **about).disk
+    volumes = tuple(
+        Volume(kind=kind, label=label) for kind, _, label in (line.partition(" ") for line in signatures)
+    )
+    return LiveDisk(device=f"/dev/{name}", serial=serial, size=gib << 30, volumes=volumes, **about).disk
 
 
 BLANK = live("nvme1n1", "BLANK1", gib=250, wwid="eui.0025385b71b0c5d1")
@@ -200,7 +206,7 @@ def test_recognizes_a_disk_of_udev_in_the_kernels_list(properties, disk):
 
 def test_a_choice_without_a_serial_number_holds_for_one_boot():
     twins = (live("sda", "SAME01", "ext4"), live("sdb", "SAME01", "ext4"))
-    asked = DiskSelection(names=("/dev/sda",), expects_list=True).after_list(DiskList(twins, "one"))
+    asked = DiskSelection(names=("/dev/sda",), listing=Listing.EXPECTED).after_list(DiskList(twins, "one"))
     decided = asked.decided(["/dev/sdb@one"])
     assert disk_selector(decided) == {"disk-list": ["/dev/sdb"]}
     with pytest.raises(UnclearDisk):
@@ -210,4 +216,4 @@ def test_a_choice_without_a_serial_number_holds_for_one_boot():
 
 def test_no_kernel_name_is_sent_if_the_promised_list_is_missing():
     with pytest.raises(UnclearDisk, match="did not report its disks"):
-        disk_selector(DiskSelection(names=("/dev/sda",), expects_list=True))
+        disk_selector(DiskSelection(names=("/dev/sda",), listing=Listing.EXPECTED))

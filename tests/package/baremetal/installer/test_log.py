@@ -38,6 +38,22 @@ def test_the_relay_and_provd_each_remove_secrets(tmp_path, line):
 
 
 @needs_busybox
+def test_the_relay_keeps_the_partition_tables_when_udev_ends(tmp_path):
+    table = "0b5e1f6c-7a52-4c4e-9d0e-2f1a3b4c5d6e"
+    (tmp_path / "data").mkdir()
+    for device in ("b259:0", "b259:1"):
+        (tmp_path / "data" / device).write_text(f"S:disk/by-id/nvme\nE:ID_PART_TABLE_UUID={table}\n")
+    script = "partition_tables data kept >/dev/null; rm -r data; partition_tables data kept"
+    script = GUEST.joinpath("installer-log.sh").read_text() + script
+    report = subprocess.check_output(["busybox", "sh", "-c", script], cwd=tmp_path)
+
+    log = parse_log(clean_log(f"{EXITED}\n".encode() + report + relayed(tmp_path, {MAIN: WORKING})))
+
+    assert log.tables == (table,)
+    assert "without a message" in log.error
+
+
+@needs_busybox
 def test_a_long_log_keeps_its_start_and_its_error(tmp_path):
     steps = "".join(f"INFO: progress {n / 100:5.1f} % - extracting {n}.deb\n" for n in range(300, 7050))
     noise = ("\0\b" * 900 + "\n") * 500 + "no line end"

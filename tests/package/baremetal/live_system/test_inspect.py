@@ -11,7 +11,7 @@ from package.baremetal.live_system.loop_disks import pytestmark as pytestmark
 from provd.baremetal.installer.reports import parse_live_info
 from provd.baremetal.live_system.system import find_program, libraries
 from provd.domain.baremetal.hardware import BootedHardware
-from provd.domain.disks.contents import CEPH, DATA_FILES, GUEST_VOLUMES, LUKS, LVM, Content
+from provd.domain.disks.contents import CEPH, DATA_FILES, GUEST_VOLUMES, LUKS, LVM, MORE_VOLUMES, Content
 from provd.domain.disks.pool_member import PoolMember
 from provd.domain.hosts import Mac
 from support.timeouts import TIMEOUT
@@ -96,6 +96,35 @@ def test_finds_the_volumes_of_guests_in_the_newest_metadata(machine):
         (group, GUEST_VOLUMES),
         (group,),
     ]
+
+
+def test_counts_the_volumes_of_a_group_without_swap(machine):
+    machine.add_program("blkid", "echo TYPE=LVM2_member")
+    head = b'\0vg {\nid = "x"\nseqno = %d\nlogical_volumes {\n'
+    volume = b'\n%b {\nid = "v"\nsegment_count = 1\n\nsegment1 {\n}\n}\n'
+    system = volume % b"root" + volume % b"swap_1"
+    add(machine, "sda", head % 4 + system + volume % b"data" + head % 5 + system)
+    add(machine, "sdb", head % 4 + system + head % 5 + system + volume % b"data")
+    add(machine, "sdc", volume % b"data" + head % 4 + system + head % 5 + system)
+    group = Content(LVM, "vg")
+    assert list(inspect(machine).values()) == [(group,), (group, MORE_VOLUMES), (group, MORE_VOLUMES)]
+
+
+def test_reports_the_partitions_by_which_provd_knows_a_system(machine):
+    machine.add_program(
+        "blkid",
+        """case $4 in
+            /dev/sda) printf 'PTUUID=0a1b2c3d\\nPTTYPE=dos\\n';;
+            /dev/sda1) printf 'TYPE=ntfs\\nUUID=A1\\nPART_ENTRY_TYPE=0x7\\nPART_ENTRY_FLAGS=0x80\\n';;
+            /dev/sda2) printf 'TYPE=ntfs\\nUUID=B2\\nPART_ENTRY_TYPE=0x7\\n';;
+        esac""",
+    )
+    add(machine, "sda", b"a partition table")
+    for name, sectors in (("sda1", 1 << 20), ("sda2", 1 << 28)):
+        (machine.root / "sys/block/sda" / name).mkdir()
+        (machine.root / "sys/block/sda" / name / "size").write_text(f"{sectors}\n")
+    [disk] = (reported.disk for reported in describe(machine).disks)
+    assert (disk.table, disk.uuids, disk.has_other_system) == ("0a1b2c3d", ("A1", "B2"), True)
 
 
 def test_tells_a_file_system_with_data_from_that_of_a_system(machine):

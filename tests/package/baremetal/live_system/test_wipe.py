@@ -5,9 +5,11 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
+from attrs import asdict
 
 from package.baremetal.live_system.loop_disks import SIZE, Machine, Provd
 from package.baremetal.live_system.loop_disks import pytestmark as pytestmark
+from provd.domain.disks.volumes import Volume
 
 
 @pytest.fixture
@@ -41,7 +43,7 @@ def test_erases_only_the_disks_that_provd_names(machine: Machine) -> None:
         "vendor": "",
         "usb_serial": "",
         "rotational": True,
-        "signatures": ["unknown"],
+        "volumes": [asdict(Volume(kind="unknown", size=SIZE))],
         "root_pool": [],
     }
 

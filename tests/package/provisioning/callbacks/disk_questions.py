@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import LVM, Content
-from provd.domain.disks.selection import DiskList, DiskSelection
+from provd.domain.disks.selection import DiskList, DiskSelection, Pick
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
@@ -33,7 +33,7 @@ async def question(store, spared, other=SECOND_HAND):
         hosts.arm(db, host.id, at + timedelta(hours=1))
         guest = RescuedGuest(vmid=101, kind="lxc", name="", at=at, settings={}, volumes=(ROOT, PHOTOS))
         failback.put(db, host.id, guest)
-        selection = DiskSelection(names=("DEAD01",), only_blank=True, spared=spared)
+        selection = DiskSelection(names=("DEAD01",), pick=Pick.NAMED_IF_BLANK, spared=spared)
         disk_selections.put(db, operation.id, selection.after_list(DiskList((DATA, other), "boot")))
         return operation
 

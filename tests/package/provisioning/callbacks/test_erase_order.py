@@ -15,7 +15,7 @@ from provd.provisioning.callbacks.disk_reports import disk_list_of
 from provd.store import activity
 from provd.store.baremetal import disk_selections
 
-DISK = {"model": "SSD", "wwid": "", "size": 500 << 30, "usb": False, "signatures": ["ntfs"]}
+DISK = {"model": "SSD", "wwid": "", "size": 500 << 30, "usb": False, "volumes": [{"kind": "ntfs"}]}
 DISKS = [{**DISK, "device": f"/dev/{name}", "serial": f"SERIAL{name}"} for name in ("sda", "sdb")]
 REPORT = {"boot": "1", "network_interfaces": [{"link": "eth0", "mac": str(SAN)}], "disks": DISKS}
 

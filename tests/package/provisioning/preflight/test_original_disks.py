@@ -9,7 +9,7 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.checks import Result
 from provd.domain.disks.recognition import is_placeholder
 from provd.domain.disks.resolution import UnclearDisk
-from provd.domain.disks.selection import DiskSelection
+from provd.domain.disks.selection import DiskSelection, Listing
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.provisioning.preflight.checks.data.disks import disks
 from support.install_plan import PLAN
@@ -59,7 +59,7 @@ def test_serial_numbers_that_the_installer_cannot_tell_apart_are_refused(names, 
 def test_an_inspected_usb_or_sas_disk_is_selected_by_its_serial_number():
     inspected = (evolve(SYSTEM, system=False, as_in_udev=False), DATA)
     assert "It then erases nothing" in check(("SYSTEM123",), inspected).message
-    selection = DiskSelection.shown(("system123",), inspected, boots_original=True)
+    selection = DiskSelection.shown(("system123",), inspected, Listing.ORIGINAL)
     properties = ("ID_SERIAL_SHORT", "ID_SERIAL", "ID_SCSI_SERIAL")
     assert disk_selector(selection) == {"filter": dict.fromkeys(properties, "SYSTEM123")}
 

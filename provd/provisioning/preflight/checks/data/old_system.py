@@ -19,12 +19,12 @@ ERASE_ANYWAY = "To erase it unread, copy what you need, and override this check.
 def has_unread_system(facts: RebuildFacts) -> bool:
     """Whether the host is no running node, and has a system that may hold data of which provd has no copy.
 
-    A rebuild has saved a system that it has disabled, and an unfinished installation has run no guest.
+    A rebuild has saved a system that it has disabled, and the live system looks at that of an unfinished one.
     """
     old = facts.old_system
     if facts.is_running_node or old.awaits_old_system or facts.manual_install is not None:
         return False
-    return old.known.may_have_been_used or (facts.cluster_node is not None and not old.known.is_unused)
+    return old.known.may_have_been_used or (facts.cluster_node is not None and not old.known.is_unfinished)
 
 
 def system(facts: RebuildFacts) -> Check | None:
