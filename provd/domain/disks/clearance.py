@@ -40,7 +40,7 @@ class Clearance:
         if disk.contents is None:
             is_settled = self.takes_unread or was_read or is_named
             return "" if is_settled else f"provd has not read what is on {disk.described}"
-        has_system = disk.has_other_system or any(map(is_proxmox, disk.contents))
+        has_system = disk.has_other_system or bool(_proxmox_systems(disk))
         is_known_system = has_system and self.knows_system
         if (
             disk.blank
@@ -59,9 +59,16 @@ class Clearance:
         def is_harmless(item: Content) -> bool:
             if item.kind in _BESIDE_A_SYSTEM or item == UNKNOWN:  # It erases only the signatures.
                 return True
-            return is_proxmox(item) and (item.kind == LVM or self.own_has_no_guests)
+            return item in _proxmox_systems(disk) and (item.kind == LVM or self.own_has_no_guests)
 
         return disk.table in self.own_tables and all(map(is_harmless, disk.contents or ()))
+
+
+def _proxmox_systems(disk: Disk) -> list[Content]:
+    """Return the volumes of Proxmox systems on a disk. Without an EFI partition, a btrfs is data."""
+    contents = disk.contents or ()
+    has_efi = any(item.kind == "vfat" for item in contents)
+    return [item for item in contents if is_proxmox(item) and (has_efi or item.kind != "btrfs")]
 
 
 def _is_as_shown(disk: Disk, shown: Disk) -> bool:
@@ -76,7 +83,7 @@ def _is_as_shown(disk: Disk, shown: Disk) -> bool:
 def _has_only_system(disk: Disk) -> bool:
     """Whether the disk has nothing but an operating system, and the guests of a Proxmox one."""
     return disk.has_other_system or all(
-        is_proxmox(item) or item == GUEST_VOLUMES or item.kind in _BESIDE_A_SYSTEM
+        item in _proxmox_systems(disk) or item == GUEST_VOLUMES or item.kind in _BESIDE_A_SYSTEM
         for item in disk.contents or ()
     )
 
@@ -87,7 +94,7 @@ def _describe(disk: Disk, contents: tuple[Content, ...], *, is_known: bool) -> s
     holds = f"{disk.described} holds {in_words(data)}"
     if is_known:
         return f"{holds}, probably the system of a removed host or of another one, with its files and backups"
-    systems = [item for item in contents if is_proxmox(item)]
+    systems = _proxmox_systems(disk)
     if not systems or GUEST_VOLUMES in contents:
         return holds
     if all(item.kind == LVM for item in systems):

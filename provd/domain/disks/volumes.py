@@ -123,11 +123,9 @@ def _role(volume: Volume) -> _Role:
         return _Role.DATA
     if kind == "swap" or (kind == "ntfs" and volume.partition_type in _WINDOWS_RECOVERY):
         return _Role.HELPER
-    is_small = volume.size <= LARGEST_BOOT_PARTITION
-    is_efi = kind == "vfat" and volume.partition_type in _EFI
-    if is_efi or volume.last_mount == "/boot" or (kind == "xfs" and is_small):
+    if (kind == "vfat" and volume.partition_type in _EFI) or volume.last_mount == "/boot":
         return _Role.BOOT_FILES
-    if kind == "ntfs" and volume.is_active and is_small:
+    if kind == "ntfs" and volume.is_active and volume.size <= LARGEST_BOOT_PARTITION:
         return _Role.BOOT_CODE
     is_root = kind in _EXT and volume.last_mount in _ROOTS
     if is_root or kind in ("ntfs", "BitLocker") or (kind == ZFS and volume.label in _SYSTEM_POOLS):

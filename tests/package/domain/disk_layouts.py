@@ -37,7 +37,6 @@ OTHER_SYSTEMS = {
     "Ubuntu on LVM": (TABLE, ESP, BOOT, part("LVM2_member", "ubuntu-vg", logical_volumes=1)),
     "encrypted Linux": (TABLE, ESP, BOOT, part("crypto_LUKS")),
     "Fedora": (TABLE, ESP, BOOT, part("btrfs", "fedora")),
-    "CentOS": (TABLE, part("xfs", size=1024 * MIB), part("LVM2_member", "centos", logical_volumes=1)),
     "TrueNAS": (TABLE, GRUB, ESP, part("zfs_member", "boot-pool")),
 }
 OLD_PVE = (TABLE, GRUB, ESP, PVE)
@@ -64,7 +63,8 @@ DATA = {
     "RAID": ((TABLE, part("linux_raid_member", "nas:2")), "RAID nas:2"),
     "ESXi": ((TABLE, ESP, part("VMFS_volume_member")), "VMFS"),
     "encrypted": ((whole("crypto_LUKS"),), "encrypted data"),
-    "XFS": ((TABLE, part("xfs")), "xfs"),
+    "XFS": ((TABLE, part("xfs", uuid="small", size=1024 * MIB), part("xfs")), "xfs"),
+    "btrfs": ((TABLE, part("btrfs")), "btrfs"),
     "NTFS": ((TABLE, RESERVED, part("ntfs", "Photos", partition_type=WINDOWS)), "ntfs Photos"),
     "NTFS with a boot flag": ((TABLE, part("ntfs", "USB", partition_type="0x7", is_active=True)), "ntfs USB"),
     "exFAT from a Mac": ((TABLE, ESP, part("exfat", "Films", partition_type=WINDOWS)), "exfat Films"),

@@ -184,6 +184,7 @@ def test_a_used_host_outside_the_cluster_blocks_and_its_override_is_enough(known
     assert not found(facts, "system").final
     assert not after_inspection(facts, WITH_GUESTS).question
     assert "tank" in after_inspection(facts, TANK).question
+    assert "btrfs" in after_inspection(facts, DATA["btrfs"][0]).question
 
 
 def test_a_running_node_is_known_by_the_uuids_of_its_volumes():
