@@ -53,7 +53,7 @@ def blank_machine(world, number, *, is_used=False):
     seen.has_pool = number == 2
     seen.is_used = is_used
     if is_used:
-        write_data(machine, "nvme1n1", Kind.ZFS, "photos")
+        write_data(machine, "nvme1n1", Kind.EXT4, "data")
     return machine, seen
 
 
