@@ -95,7 +95,9 @@ async def test_a_node_comes_back_updated_under_its_name_and_then_starts_its_gues
 
         machine.before_pveproxy = boot_slowly
         world.set_faults(corosync_fails=True)
-        assert (await world.until_over(await world.rebuild(host, force="pve3")))["outcome"] == "failed"
+        assert (await world.until_over(await world.rebuild(host, force="pve3", drain=False)))[
+            "outcome"
+        ] == "failed"
         world.set_faults(corosync_fails=False)
         over = await world.until_over(await world.call("POST", f"/api/hosts/{host['id']}/rejoin", expect=202))
         assert over["outcome"] == "done"
@@ -120,7 +122,7 @@ async def test_guests_that_wait_hold_no_lock_and_start_in_a_repair_after_a_cance
         config = {"onboot": "1", "net0": "virtio=BC:24:11:00:00:02,bridge=vmbr7"}
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3", status="stopped", config=config))
-        operation = await world.rebuild(host, force="pve3")
+        operation = await world.rebuild(host, force="pve3", drain=False)
         with trio.fail_after(TIMEOUT), world.reading():
             while not world.rows("SELECT 1 FROM steps WHERE name = 'join' AND outcome = 'done'"):
                 await trio.sleep(0.05)
