@@ -40,8 +40,8 @@ class Story:
         if event in ("installed", "abandoned", "failed"):
             await self._install(event)
         elif event == "erased":
-            if not self.world.rows("SELECT 1 FROM hardware"):  # An erasure names disks that provd knows.
-                await self._install("failed")
+            if not self.world.rows("SELECT 1 FROM hardware WHERE report ->> 'disks' NOTNULL"):
+                await self._install("abandoned")  # An erasure names disks that provd knows.
             await erase(self.world, self.machine, self.host, self.disk)
             self.on_disk = "blank"
         elif event == "registered again":
