@@ -37,6 +37,7 @@ from provd.proxmox.known_nodes import ApiEndpoint, KnownNodes
 from provd.proxmox.read.cache import is_dry_run, once_per_dry_run
 from provd.proxmox.read.cluster.survey import survey
 from provd.proxmox.read.own_guest import OwnGuest
+from provd.proxmox.read_limit import ReadTimedOut, reading
 from provd.proxmox.ssh.kept_login import KeptLogins
 from provd.store.cluster import paused_replication
 from provd.store.cluster.nodes import KnownNode
@@ -391,13 +392,14 @@ class ClusterConnection:
         second_best: Reached | None = None
         postponed = self._offline
         for login, candidate in self._attempts(logins, avoid):
-            answered = False
             try:
-                with trio.move_on_after(NODE_TIMEOUT_SECONDS):
+                with reading(f"the node {candidate}", "the cluster's status", silence=NODE_TIMEOUT_SECONDS):
                     api, status = await self._ask(candidate, login)
                     is_known = status.is_like(before) and self.known.has_all(status)
                     fingerprints = None if is_known else await api.fingerprints()
-                    answered = True
+            except ReadTimedOut as exc:
+                failures.append(ClusterFailed(f"the node {candidate} did not respond in time: {exc}"))
+                continue
             except CertificateChanged as exc:
                 changed.append((candidate, exc))
                 failures.append(self.certificates.explain(candidate, exc))
@@ -406,11 +408,6 @@ class ClusterConnection:
                 failures.append(exc)
                 if isinstance(exc, LoginRefused) and login is logins[0] and len(logins) > 1:
                     self._refused.add((candidate.address, candidate.fingerprint))
-                continue
-            if not answered:
-                failures.append(
-                    ClusterFailed(f"the node {candidate} did not respond within {NODE_TIMEOUT_SECONDS} s")
-                )
                 continue
             if api.node_name.lower() in avoid:
                 continue

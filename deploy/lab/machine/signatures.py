@@ -23,7 +23,7 @@ def of_system(filesystem: str, uuid: str, *, has_guests: bool) -> list[Volume]:
         {"kind": "partitions", "table": uuid},
         {"kind": "unknown", "partition_type": BIOS_BOOT, "size": MIB},
         _EFI_PARTITION,
-        root | {"has_guests": has_guests and filesystem not in _ROOTS},
+        root if filesystem in _ROOTS else root | {"has_guests": has_guests, "logical_volumes": 5},
     ]
 
 

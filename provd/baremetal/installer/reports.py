@@ -21,7 +21,7 @@ from provd.domain.baremetal.identity import Identity, real_serials, real_uuid
 from provd.domain.baremetal.wipe import DiskState, WipedDisk, with_unique_names
 from provd.domain.disks.names import family
 from provd.domain.disks.pool_member import PoolMember
-from provd.domain.disks.volumes import Volume, contents_of, identifies, is_other_system
+from provd.domain.disks.volumes import Volume, contents_of, has_empty_pool, identifies, is_other_system
 from provd.domain.errors import BadDocument, Invalid
 from provd.domain.hosts import IPAddress, Mac
 from provd.domain.provisioning.products import installer_release
@@ -275,7 +275,7 @@ class LiveDisk:
     usb_serial: Annotated[str, hardware_name] = ""
     rotational: bool = True
     volumes: Annotated[tuple[Volume, ...] | None, _volumes] = None
-    """The disk and its partitions, unless they are empty. None: they were not read."""
+    """The disk unless it is empty, and its partitions. None: they were not read."""
     root_pool: tuple[str, ...] = ()
     """The labels of its partitions that belong to a pool `rpool`."""
 
@@ -303,6 +303,7 @@ class LiveDisk:
             uuids=tuple(volume.uuid for volume in volumes if volume.uuid and identifies(volume.kind)),
             table=next((volume.table for volume in volumes if not volume.partition_type), ""),
             has_other_system=is_other_system(volumes),
+            has_empty_pool=has_empty_pool(volumes),
         )
 
     @property

@@ -170,7 +170,7 @@ def rebuild(
                 report = client.post(path, body, dry_run="true", returns=views.PreflightView)
     if dry_run and output == "json":
         print_json(report)
-    if not _is_possible(report, body, force=force, yes=yes):
+    if report["verdict"] == "blocked" and not (force and report["overridable"]):
         _refuse(report, body)
     print_findings([report], verbose)
     way_back = [
@@ -262,20 +262,12 @@ def _lacks_restarts(report: views.PreflightView, body: Json) -> bool:
     return bool(report.get("restarting")) and "restart_guests" not in body
 
 
-def _is_possible(report: views.PreflightView, body: Json, *, force: bool, yes: bool) -> bool:
-    """Whether the rebuild passes its checks, or `--force` overrides those that block."""
-    # As in the dialog, nobody is asked to discard a guest only because it may not restart.
-    is_forced = force and report["overridable"] and (yes or not _lacks_restarts(report, body))
-    return report["verdict"] != "blocked" or is_forced
-
-
 def _refuse(report: views.PreflightView, body: Json) -> NoReturn:
     """Raise `Blocked`, with all options that the rebuild lacks. Only without any does it name `--force`."""
     options = [GUEST_OPTIONS[field] for field in report.get("missing_options", ())]
     if not options:  # With them, no guest is lost.
         print_summary(losses([report]))
-    can_force = report["overridable"] and not _lacks_restarts(report, body)
-    advice = " To rebuild it anyway, use --force." if can_force else ""
+    advice = " To rebuild it anyway, use --force." if report["overridable"] else ""
     options += missing_options(report, body)
     others = [check_words(name) for name in report.get("still_blocked", ())]
     raise Blocked(report["message"] + (to_go_on(options, others) or advice), report["checks"])

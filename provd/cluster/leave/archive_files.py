@@ -10,8 +10,7 @@ from provd.domain.text import wording
 from provd.host_os.config_backup.archives import does_not_fit_error
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.host_os.config_backup.read.unpackaged_files import separately_listed_paths
-from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.restore.coverage import Selection, to_archive
+from provd.host_os.restore.coverage import to_archive
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.store.host_os import config_backup
@@ -34,7 +33,9 @@ async def _archive(context: Context) -> str:
     except StoreUnavailable:
         raise
     except (ProfileFailed, SshFailed, StoreError) as exc:
-        raise _not_archived(context, exc) from exc
+        cause = f"the files of the old system were not archived, so nothing was erased: {exc}"
+        advice = tuple(filter(None, (archives.advice_on_room(), *ADVICE)))
+        raise ProfileFailed(cause, advice=advice) from exc
     if archive is None:
         return Idle("it has none that need it")
     result = f"{wording.counted(archive.files, 'file')} with {wording.size(archive.size)}"
@@ -42,33 +43,6 @@ async def _archive(context: Context) -> str:
     message = f"archived {result} of the old system, until {until}"
     await context.report(Event.ARCHIVE_SAVED, message)
     return result
-
-
-def _not_archived(context: Context, error: Exception) -> ProfileFailed:
-    cause = f"the files of the old system were not archived, so nothing was erased: {error}"
-    advice = tuple(filter(None, (context.services[SystemReader].archives.advice_on_room(), *ADVICE)))
-    return ProfileFailed(cause, advice=advice)
-
-
-async def require_room(context: Context, system: SystemFiles) -> None:
-    """Raise `ProfileFailed` if the archive would fail for lack of room, so that no guest moves in vain."""
-    try:
-        if context.plans(ARCHIVE.name):
-            await _select(context, system)
-    except ProfileFailed as exc:
-        raise _not_archived(context, exc) from exc
-
-
-async def _select(context: Context, system: SystemFiles) -> Selection:
-    """Return the paths to archive. Raises `ProfileFailed` if more is left out than the checks announced."""
-    room = context.safeguards.archive_room
-    own = context.store.read(lambda db: config_backup.taken_by(db, context.operation.id))
-    assert own is not None, "it is begun when the operation starts"
-    plan = context.services[SystemReader].plan(context.host, system, own.facts.restore, room)
-    wanted = await trio.to_thread.run_sync(to_archive, plan)
-    if (announced := context.safeguards.unarchived) is not None and wanted.unarchived - announced:
-        raise does_not_fit_error(wanted.unarchived - announced, room)
-    return wanted
 
 
 async def _take(context: Context) -> Archive | None:
@@ -82,11 +56,13 @@ async def _take(context: Context) -> Archive | None:
     own = context.store.read(lambda db: config_backup.taken_by(db, context.operation.id))
     if own is None or not own.has_archive:
         raise ProfileFailed("provd could not list them")
-    system = await old_system.open(own)
-    wanted = await _select(context, system)
+    plan = old_system.plan(context.host, await old_system.open(own), own.facts.restore, room)
+    wanted = await trio.to_thread.run_sync(to_archive, plan)
+    if (announced := context.safeguards.unarchived) is not None and wanted.unarchived - announced:
+        raise does_not_fit_error(wanted.unarchived - announced, room)
     if not (wanted.promised or wanted.usual):
         return None
-    apart = await trio.to_thread.run_sync(separately_listed_paths, system)
+    apart = await trio.to_thread.run_sync(separately_listed_paths, plan.old)
     async with context.services.admin.open_node(context.node) as session:
         return await old_system.archives.take(
             session, context.host, context.operation, wanted, room, context.report, apart

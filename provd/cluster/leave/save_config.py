@@ -6,7 +6,6 @@ from provd.cluster.ceph.steps import START_CEPH, STOP_CEPH
 from provd.cluster.drain.steps import MOVE_GUESTS, START_MAINTENANCE
 from provd.cluster.final_backup.back_up import BACK_UP_GUESTS
 from provd.cluster.join.weighted_votes import RESTORE_VOTES, own_votes
-from provd.cluster.leave.archive_files import require_room
 from provd.cluster.leave.leave import ClusterLeave
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.config_backup import ClusterEntry, ConfigBackup, NodeFacts
@@ -69,17 +68,12 @@ def choose_restore(
 
 
 async def _take(context: Context) -> str:
-    """Save the node's configuration while it has its guests, and check that its other files fit the archive.
-
-    If the node dies while its guests leave, this backup is restored.
-    """
+    """Save the node's configuration while it has its guests, in case it dies while they leave."""
     own = _own_backup(context)
     settings = await context.services[SystemReader].settings(context, own) or await _read(context, own)
     if settings is None:
         return "without its files"
-    result = await _save(context, own, settings)
-    await require_room(context, settings)
-    return result
+    return await _save(context, own, settings)
 
 
 async def _take_again(context: Context) -> str:

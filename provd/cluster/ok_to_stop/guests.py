@@ -145,7 +145,7 @@ def _unread(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
 
 def _unplanned(stop_request: StopRequest, check: Check) -> Check:
-    """Make a check final that has kept provd from planning the migrations. No override may drop those."""
+    """Make a check final whose guests may be able to migrate after all. No override may discard those."""
     can_discard = stop_request.purpose is Purpose.REBUILD and not stop_request.is_move
     give_up = (
         f" To discard its guests instead, rebuild it by itself, and {_NO_MIGRATION}." if can_discard else ""
@@ -230,6 +230,10 @@ def _moved(stop_request: StopRequest, facts: StopFacts, plan: GuestPlan) -> Chec
                 "Shut them down first." if stop_request.purpose is Purpose.REMOVAL else ALLOW_RESTART
             )
         check = blocked("guests", " ".join(messages), evidence, " ".join(advice))
+        capacities = {} if isinstance(facts.migrations, NoAnswer) else facts.migrations.capacities
+        is_unasked = any(isinstance(capacities.get(target), NoAnswer) for target in facts.targets)
+        if stop_request.purpose is Purpose.REBUILD and not stop_request.is_due and (unallowed or is_unasked):
+            return _unplanned(stop_request, check)
         return evolve(check, guests=tuple(move.guest for move in (*stuck, *unallowed)))
     moving = [*(move.guest for move in plan.moves), *plan.busy]
     if not moving:

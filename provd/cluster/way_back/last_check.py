@@ -18,8 +18,8 @@ from provd.store.database import now
 from provd.store.guests import final_backup
 from provd.system.polling import Pauses
 
-SECONDS = 20.0
-"""The installer waits for its answer file meanwhile."""
+SECONDS = 45.0
+"""The installer waits 60 s for its answer file meanwhile, so a slow node cannot get `deadlines.read`."""
 POLL_SECONDS = 2.0
 ENABLED_AGAIN = "Somebody has enabled the old system of {} again."
 

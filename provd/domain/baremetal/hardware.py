@@ -119,6 +119,8 @@ class Disk:
     """The UUID of its partition table, if the live system has read it."""
     has_other_system: bool = field(default=False, repr=False)
     """The live system has found only an operating system on it, which is not from Proxmox."""
+    has_empty_pool: bool = field(default=False, repr=False)
+    """It has found a group `pve` with only the installer's volumes, among them the thin pool."""
 
     @classmethod
     def of_udev(cls, properties: Mapping[str, object]) -> "Disk":
@@ -152,6 +154,7 @@ class Disk:
             uuids=other.uuids,
             table=other.table,
             has_other_system=other.has_other_system,
+            has_empty_pool=other.has_empty_pool,
         )
 
     def without_contents(self) -> "Disk":

@@ -41,27 +41,25 @@ class Clearance:
             is_settled = self.takes_unread or was_read or is_named
             return "" if is_settled else f"provd has not read what is on {disk.described}"
         has_system = disk.has_other_system or bool(_proxmox_systems(disk))
-        is_known_system = has_system and self.knows_system
         if (
             disk.blank
             or (disk.uuids and set(disk.uuids) <= set(self.saved))
             or self._is_own_attempt(disk)
-            or ((disk.has_other_system or is_named) and not is_known_system)
+            or ((disk.has_other_system or is_named) and not self.knows_system)
             or (shown is not None and not was_system and _is_as_shown(disk, shown))
             or (self.discards_system and has_system and (was_system or _has_only_system(disk)))
         ):
             return ""
-        return _describe(disk, disk.contents, is_known=is_known_system)
+        return _describe(disk, disk.contents, is_known=has_system and self.knows_system)
 
     def _is_own_attempt(self, disk: Disk) -> bool:
         """Whether the disk has only what the last installer wrote, and is known to have no guest."""
-
-        def is_harmless(item: Content) -> bool:
-            if item.kind in _BESIDE_A_SYSTEM or item == UNKNOWN:  # It erases only the signatures.
-                return True
-            return item in _proxmox_systems(disk) and (item.kind == LVM or self.own_has_no_guests)
-
-        return disk.table in self.own_tables and all(map(is_harmless, disk.contents or ()))
+        systems = _proxmox_systems(disk)
+        others = {item for item in disk.contents or () if item.kind not in _BESIDE_A_SYSTEM} - {*systems}
+        if disk.table not in self.own_tables:
+            return False
+        # An installer that fails early leaves partitions without a signature.
+        return others <= {UNKNOWN} if self.own_has_no_guests else disk.has_empty_pool and not others
 
 
 def _proxmox_systems(disk: Disk) -> list[Content]:
@@ -81,10 +79,10 @@ def _is_as_shown(disk: Disk, shown: Disk) -> bool:
 
 
 def _has_only_system(disk: Disk) -> bool:
-    """Whether the disk has nothing but an operating system, and the guests of a Proxmox one."""
+    """Whether the disk has nothing but a system and its guests. An installer renames only a former system."""
+    current = [item for item in _proxmox_systems(disk) if "-OLD-" not in item.label]
     return disk.has_other_system or all(
-        item in _proxmox_systems(disk) or item == GUEST_VOLUMES or item.kind in _BESIDE_A_SYSTEM
-        for item in disk.contents or ()
+        item in (*current, GUEST_VOLUMES) or item.kind in _BESIDE_A_SYSTEM for item in disk.contents or ()
     )
 
 

@@ -8,7 +8,6 @@ from attrs import frozen
 from provd.domain.disks.contents import (
     DATA_FILES,
     GUEST_VOLUMES,
-    LUKS,
     LVM,
     MORE_VOLUMES,
     PARTITIONS,
@@ -23,14 +22,16 @@ MIB = 1 << 20
 LARGEST_BOOT_CODE = 32 * MIB
 """A smaller partition without a signature holds boot code, or is reserved by ZFS or Windows."""
 LARGEST_BOOT_PARTITION = 2048 * MIB
+INSTALLED_VOLUMES = 5
+"""The root volume, and the thin pool with its data, its metadata and their spare."""
 
 # Partition types of GPT and MBR, as blkid(8) prints them.
 _EFI = {"c12a7328-f81f-11d2-ba4b-00a0c93ec93b", "0xef"}
 _BIOS_BOOT = {"21686148-6449-6e6f-744e-656564454649", "83bd6b9d-7f41-11dc-be0b-001560b84f0f"}
+_WINDOWS_RESERVED = "e3c9e316-0b5c-4db8-817d-f92df00215ae"
 _WINDOWS_RECOVERY = {"de94bba4-06d1-4d40-a16a-bfd50179d6ac", "0x27"}
 _EXTENDED = {"0x5", "0xf", "0x85"}
 
-_EXT = {"ext2", "ext3", "ext4"}
 _ROOTS = {"/", "/root", "/sysroot"}
 """Where a system or its initrd mounts the root file system."""
 _SYSTEM_POOLS = {"boot-pool", "freenas-boot", "zroot", "pfSense"}
@@ -39,7 +40,7 @@ _SYSTEM_POOLS = {"boot-pool", "freenas-boot", "zroot", "pfSense"}
 
 @frozen(kw_only=True)
 class Volume:
-    """A disk or partition that is not empty."""
+    """A partition, or a disk that is not empty."""
 
     kind: str
     """The type that blkid reports, or else `partitions` or `unknown`."""
@@ -63,14 +64,14 @@ class Volume:
 
 
 class _Role(Enum):
-    BOOT_FILES = auto()
-    BOOT_CODE = auto()
-    """What a BIOS starts. It proves less than boot files: a former system disk keeps it."""
+    """What a partition does for an operating system."""
+
+    EFI = auto()
+    BIOS_BOOT = auto()
+    LINUX_BOOT = auto()
+    WINDOWS_BOOT = auto()
+    WINDOWS_HELPER = auto()
     HELPER = auto()
-    SYSTEM = auto()
-    SYSTEM_OR_DATA = auto()
-    """It does not say what it is for."""
-    DATA = auto()
 
 
 def contents_of(volumes: Iterable[Volume]) -> tuple[Content, ...]:
@@ -82,12 +83,28 @@ def contents_of(volumes: Iterable[Volume]) -> tuple[Content, ...]:
 
 
 def is_other_system(volumes: Sequence[Volume]) -> bool:
-    """Whether a disk has only a boot partition and one operating system, which is not from Proxmox."""
-    roles = [_role(volume) for volume in volumes]
-    used = [role for role in roles if role in (_Role.SYSTEM, _Role.SYSTEM_OR_DATA, _Role.DATA)]
-    if _Role.BOOT_FILES in roles:
-        return used in ([_Role.SYSTEM], [_Role.SYSTEM_OR_DATA])
-    return _Role.BOOT_CODE in roles and used == [_Role.SYSTEM]
+    """Whether a disk has only one operating system, which is not from Proxmox, and what that needs to boot.
+
+    An EFI partition alone proves nothing: a former system disk keeps it, and macOS puts one on each disk.
+    """
+    roles = set(map(_role, volumes))
+    match [(volume, list(_contents(volume))) for volume in volumes if _role(volume) is None]:
+        case [(system, [item])] if system.partition_type and not is_proxmox(item):
+            if item.kind in ("ntfs", "BitLocker"):
+                return _Role.WINDOWS_BOOT in roles or {_Role.EFI, _Role.WINDOWS_HELPER} <= roles
+            if system.last_mount in _ROOTS or (item.kind == ZFS and item.label in _SYSTEM_POOLS):
+                return not roles.isdisjoint({_Role.EFI, _Role.BIOS_BOOT, _Role.LINUX_BOOT})
+            return item.kind in (LVM, "xfs", "btrfs") and _Role.LINUX_BOOT in roles
+    return False
+
+
+def has_empty_pool(volumes: Iterable[Volume]) -> bool:
+    """Whether a disk has a group `pve` as the installer leaves it. Its guests would be in the thin pool."""
+    return any(
+        (volume.kind, volume.label, volume.logical_volumes) == (LVM, "pve", INSTALLED_VOLUMES)
+        and not volume.has_guests
+        for volume in volumes
+    )
 
 
 def identifies(kind: str) -> bool:
@@ -111,23 +128,18 @@ def _is_reserved(volume: Volume) -> bool:
     return volume.kind == UNKNOWN.kind and bool(volume.partition_type) and volume.size < LARGEST_BOOT_CODE
 
 
-def _role(volume: Volume) -> _Role:
-    """Return what a volume is for. Whatever is not known to be a part of an operating system is data."""
+def _role(volume: Volume) -> _Role | None:
+    """Return what a volume does beside the system. None: it is the system, or data."""
     kind = volume.kind
-    if _is_reserved(volume):
-        return _Role.BOOT_CODE if volume.partition_type in _BIOS_BOOT else _Role.HELPER
-    if kind == PARTITIONS.kind:
-        return _Role.HELPER if volume.partition_type in ("", *_EXTENDED) else _Role.DATA
-    item, *more = _contents(volume)
-    if more or is_proxmox(item) or not volume.partition_type:
-        return _Role.DATA
-    if kind == "swap" or (kind == "ntfs" and volume.partition_type in _WINDOWS_RECOVERY):
-        return _Role.HELPER
-    if (kind == "vfat" and volume.partition_type in _EFI) or volume.last_mount == "/boot":
-        return _Role.BOOT_FILES
+    if _is_reserved(volume) and volume.partition_type != _WINDOWS_RESERVED:
+        return _Role.BIOS_BOOT if volume.partition_type in _BIOS_BOOT else _Role.HELPER
+    if _is_reserved(volume) or (kind == "ntfs" and volume.partition_type in _WINDOWS_RECOVERY):
+        return _Role.WINDOWS_HELPER
     if kind == "ntfs" and volume.is_active and volume.size <= LARGEST_BOOT_PARTITION:
-        return _Role.BOOT_CODE
-    is_root = kind in _EXT and volume.last_mount in _ROOTS
-    if is_root or kind in ("ntfs", "BitLocker") or (kind == ZFS and volume.label in _SYSTEM_POOLS):
-        return _Role.SYSTEM
-    return _Role.SYSTEM_OR_DATA if item.kind in (LVM, LUKS, "xfs", "btrfs") else _Role.DATA
+        return _Role.WINDOWS_BOOT
+    if kind == "vfat" and volume.partition_type in _EFI:
+        return _Role.EFI
+    if volume.last_mount == "/boot":
+        return _Role.LINUX_BOOT
+    is_table = kind == PARTITIONS.kind and volume.partition_type in ("", *_EXTENDED)
+    return _Role.HELPER if is_table or kind == "swap" else None

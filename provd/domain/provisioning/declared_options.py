@@ -63,16 +63,21 @@ def differences(before: HostOptions, after: HostOptions) -> dict[str, Any]:
     return {name: new.get(name) for name in old | new if old.get(name) != new.get(name)}
 
 
-def changes_in_file(host: Host, options: HostOptions) -> dict[str, Any]:
-    """Return what a hosts file with these `options` changes. An address or disks that it leaves out stay.
+def declare_file(host: Host, options: HostOptions) -> Host:
+    """Return the host after a hosts file has given it these options. An address or disks that it lacks stay.
 
-    The owner may have chosen them elsewhere. Such disks also keep their file system, unless the file has one.
+    The owner may have chosen them elsewhere. Such disks count as learned from then on, so they give up no
+    data. They keep their file system, unless the file has one.
     """
-    kept = {"address", "disks"}
-    if host.declared.disks and not options.disks and options.filesystem is None:
-        kept.update(_SYSTEM)
+    if host.declared.disks and not options.disks:
+        kept = _SYSTEM if options.filesystem is None else ("disks",)
+        host = evolve(
+            host,
+            declared=evolve(host.declared, **dict.fromkeys(kept)),
+            learned=evolve(host.learned, **{name: getattr(host.options, name) for name in kept}),
+        )
     changes = differences(host.declared, options)
-    return {name: value for name, value in changes.items() if value is not None or name not in kept}
+    return declare(host, {name: value for name, value in changes.items() if value or name != "address"})
 
 
 def declare(host: Host, changes: Settings) -> Host:

@@ -9,13 +9,24 @@ from provd.host_os.config_backup.paths import FileTopic
 from provd.host_os.config_backup.saved_system import SystemFiles, listing
 from provd.host_os.config_backup.storage.tar import Entry, parents
 from provd.host_os.restore.apt.packages import installed
+from provd.host_os.restore.compare import Differences
 from provd.host_os.restore.plan import OLD_SUFFIX
 
+_OWNERS = frozenset({"packages", "holds", "files"})
 _SEPARABLE = frozenset(
-    {"packages", "holds", "files", f"files to merge with their {OLD_SUFFIX}"}
+    {*_OWNERS, f"files to merge with their {OLD_SUFFIX}"}
     | {"units", "storages", "corosync links", "not compared"}
 )
 """The differences that leave the rest of a system whole, unlike those of network, disks or kernel."""
+
+
+def without_later_changes(missing: Differences, before: Differences) -> Differences:
+    """Return the differences without the files and packages that an earlier comparison has found restored."""
+    left = {
+        kind: [name for name in names if kind not in _OWNERS or name in before.get(kind, ())]
+        for kind, names in missing.items()
+    }
+    return {kind: names for kind, names in left.items() if names}
 
 
 def with_missing(
@@ -29,13 +40,12 @@ def with_missing(
     by_name = {one_line(f"/{path}"): path for path in saved.files}
     if not missing.keys() <= _SEPARABLE or not by_name.keys() >= {*missing.get("files", ())}:
         return None
-
-    def is_rewritten(path: str) -> bool:
-        # A new password also rewrites the account files, which still lack the old accounts.
-        is_merged = paths.topic_of(path) is FileTopic.MERGED
-        return path in running.files and running.files[path].modified > in_use_since and not is_merged
-
-    files = [by_name[name] for name in missing.get("files", ()) if not is_rewritten(by_name[name])]
+    files = [by_name[name] for name in missing.get("files", ())]
+    if any(paths.topic_of(path) is FileTopic.MERGED for path in files):  # Old accounts would replace today's.
+        return None
+    files = [
+        path for path in files if path not in running.files or running.files[path].modified <= in_use_since
+    ]
     had = installed(saved)
     has = installed(running)
     packages = {

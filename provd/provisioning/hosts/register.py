@@ -16,8 +16,8 @@ from provd.domain.errors import Conflict, Duplicate
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, parse_hostname, parse_reason
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.domain.provisioning.declared_options import (
-    changes_in_file,
     declare,
+    declare_file,
     differences,
     options_of,
     settings_of,
@@ -176,7 +176,7 @@ class HostRegistry:
                 f"{host.mac} is {host.hostname}, and hosts cannot be renamed this way: correct the name in "
                 f"the file, or run `provd host edit {host.hostname} --name {wanted.hostname}`"
             )
-        new = declare(host, changes_in_file(host, without_passwords(wanted.options)))
+        new = declare_file(host, without_passwords(wanted.options))
         if operations.last_kind(change.db, host.id) is None:
             learned = without_passwords(wanted.learned)
             server_type = self._server_types.current.get(wanted.server_type)

@@ -319,8 +319,6 @@ class Preflight:
         if machine is not None and known.disks is not None and future is None:
             machine = evolve(machine, disks=known.disks)
         credentials = self._access.credentials
-        if drain is None:  # Only a request insists on migrations in a cluster that does not respond.
-            drain = self._config.proxmox.drain and not isinstance(survey, NoAnswer)
         return RebuildFacts(
             at=now(),
             host=host,
@@ -374,7 +372,7 @@ class Preflight:
             addressing=AddressFacts(
                 others=tuple(_as_other_host(other) for other in hosts.everyone(db) if other.id != host_id)
             ),
-            choices=RebuildChoices(drain=drain, disks=disks),
+            choices=RebuildChoices(drain=self._config.proxmox.drain if drain is None else drain, disks=disks),
         )
 
     async def _find_unknown_system(self, facts: RebuildFacts, lookup: Lookup) -> str:

@@ -56,7 +56,7 @@ def known_system(db: Db, host: Host, names: tuple[str, ...], *, is_read: bool) -
 def _is_of_another_host(db: Db, host: Host, names: tuple[str, ...]) -> bool:
     """Whether a removed host has had its system on this machine, or any host on one of the named disks."""
     serials = stable_names(names)
-    return any(
+    return not installed_systems.is_erased(db, host, None, ()) and any(
         mac == host.mac or any(is_called(disk, serial) for disk in disks for serial in serials)
         for mac, disks in installed_systems.of_other_hosts(db, host)
     )

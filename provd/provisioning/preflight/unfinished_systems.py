@@ -1,4 +1,4 @@
-"""Looks for guests on the system of a failed installation, where the live system cannot: in ZFS and btrfs."""
+"""Looks for guests on the system of a failed installation, also where the live system cannot see them."""
 
 from contextlib import suppress
 
@@ -23,17 +23,20 @@ class UnfinishedSystems:
     keys: TemporaryKeys
 
     async def add_to(self, facts: RebuildFacts) -> RebuildFacts:
-        """Add to the facts that the unfinished system has no guest, if a login shows that."""
+        """Add to the facts whether the unfinished system has guests, if a login shows that."""
         known = facts.old_system.known
-        if not known.clearance.own_tables or facts.is_running_node or not await self._is_empty(facts.host):
+        if not known.clearance.own_tables or facts.is_running_node:
             return facts
-        known = evolve(known, clearance=evolve(known.clearance, own_has_no_guests=True))
-        return evolve(facts, old_system=evolve(facts.old_system, known=known))
+        if (guests := await self._guests(facts.host)) is None:
+            return facts
+        tables = () if guests else known.clearance.own_tables
+        clearance = evolve(known.clearance, own_tables=tables, own_has_no_guests=not guests)
+        return evolve(facts, old_system=evolve(facts.old_system, known=evolve(known, clearance=clearance)))
 
-    async def _is_empty(self, host: Host) -> bool:
-        """Whether the system accepts the key that was kept for a retry, and has no guest."""
+    async def _guests(self, host: Host) -> frozenset[int] | None:
+        """Return the system's guests, or None unless it accepts the key that was kept for a retry."""
         with trio.move_on_after(SECONDS), suppress(ClusterFailed, SshFailed, StoreError):
             if (ssh := self.store.read(lambda db: self.keys.kept_ssh(db, host))) is not None:
                 async with connect(str(ssh.address), ssh.port, ssh.user, ssh.key, ssh.host_keys) as session:
-                    return not parse_risks(await session.run(risks_command(host.hostname))).guests
-        return False
+                    return parse_risks(await session.run(risks_command(host.hostname))).guests
+        return None

@@ -36,6 +36,7 @@ from provd.provisioning.preflight.checks.networking.network import kept_address
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
+from provd.provisioning.preflight.slow_nodes import with_timeouts
 from provd.provisioning.rebuild.missing_options import with_missing_options
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.proxmox.access import ClusterAccess
@@ -111,7 +112,9 @@ class RebuildStarter:
         if not report.blockers or facts.timeouts:  # No option passes a timeout.
             return report
         reader = self.preflight.stop_facts_reader
-        return await with_missing_options(report, facts, reader, may_drain=request.drain is not False)
+        with self.preflight.planning(report.host_id) as timeouts:
+            report = await with_missing_options(report, facts, reader, may_drain=request.drain is not False)
+        return evolve(report, checks=with_timeouts(report.checks, report.hostname, timeouts))
 
     async def _run_checks(
         self, host_id: HostId, request: RebuildRequest

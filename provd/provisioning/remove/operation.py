@@ -5,6 +5,7 @@ from provd.cluster.drain import steps as guests
 from provd.cluster.leave import steps as leave
 from provd.cluster.undo_advice import commands_by_hand
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.wipe import DiskState
 from provd.domain.hosts import Host
 from provd.domain.operations import Departure, Operation, OperationOptions
 from provd.operations.context import Services
@@ -13,6 +14,7 @@ from provd.provisioning.remove.steps import LEAVE_INVENTORY
 from provd.provisioning.wipe.disks import DiskWipe, check_idle_and_unprotected
 from provd.provisioning.wipe.operation import WIPE
 from provd.provisioning.wipe.options import WipeOptions
+from provd.store.baremetal import wipes
 from provd.store.cluster import departures, safeguards
 from provd.store.host_changes import Change
 from provd.store.host_os import removed_hosts
@@ -43,7 +45,9 @@ def _forget(services: Services, change: Change, host: Host, operation: Operation
         )
     message = f"{host.hostname} ({host.mac}) was removed"
     change.note(NewActivity(event=Event.HOST_REMOVED, message=message, host_id=host.id))
-    removed_hosts.remove(change.db, host, change.at)
+    wipe = wipes.find(change.db, operation.id)
+    is_erased = wipe is not None and not wipe.in_state(DiskState.KEPT)
+    removed_hosts.remove(change.db, host, change.at, is_erased=is_erased)
 
 
 DECOMMISSION = Definition(

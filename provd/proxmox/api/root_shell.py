@@ -18,6 +18,7 @@ import trio
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import read_response, unexpected
+from provd.proxmox.read_limit import reading
 from provd.proxmox.ssh.shell import shell
 from provd.system.http.http_client import HTTPError, describe_failure
 from provd.system.http.websocket import WebSocket, open_websocket
@@ -48,13 +49,13 @@ _PACKED = files(__package__).joinpath("packed.sh").read_text()
 async def read_as_root(api: ApiClient, command: str, stdin: bytes = b"", *, node: str = "") -> Completed:
     """Run a long or slow command in a web shell, and return all its output and errors.
 
-    It runs on `node`, or else on the one that serves the API. The caller limits the time. Raises
-    `ClusterFailed`.
+    It runs on `node`, or else on the one that serves the API. Raises `ClusterFailed`.
     """
     if stdin:
         command = f"printf %s {b64encode(stdin).decode()} | base64 -d | {command}"
     packed = encodebytes(gzip.compress(command.encode())).decode()
-    done = await run_as_root(api, shell(_PACKED, packed), inf, node)
+    with reading(node or api.name, "the result of a command"):
+        done = await run_as_root(api, shell(_PACKED, packed), inf, node)
     try:
         stdout, stderr = (b64decode(part, validate=True) for part in done.stdout.split(","))
     except ValueError as exc:

@@ -11,13 +11,19 @@ from provd.store.host_os import config_backup, data_pools
 from provd.store.rows import from_row
 
 
-def remove(db: Db, host: Host, at: datetime) -> None:
+def remove(db: Db, host: Host, at: datetime, *, is_erased: bool = False) -> None:
     """Delete a host. Remember where its system is, and keep its configuration backups for `RETENTION`."""
     times = (timestamp(host.registered_at), timestamp(at + RETENTION))
     db.execute(
         """INSERT INTO removed_hosts (id, hostname, mac, registered_at, expires_at, had_system, hardware)
            VALUES (?1, ?2, ?3, ?4, ?5, ?6, (SELECT report FROM hardware WHERE host_id = ?1))""",
-        (host.id, host.hostname, str(host.mac), *times, installed_systems.was_used(db, host)),
+        (
+            host.id,
+            host.hostname,
+            str(host.mac),
+            *times,
+            not is_erased and installed_systems.was_used(db, host),
+        ),
     )
     config_backup.detach(db, host.id)
     hosts.remove(db, host.id)

@@ -35,7 +35,7 @@ OTHER_SYSTEMS = {
     "Debian": (TABLE, ESP, ROOT, SWAP),
     "Ubuntu with BIOS": (TABLE, GRUB, ROOT),
     "Ubuntu on LVM": (TABLE, ESP, BOOT, part("LVM2_member", "ubuntu-vg", logical_volumes=1)),
-    "encrypted Linux": (TABLE, ESP, BOOT, part("crypto_LUKS")),
+    "Windows without recovery": (TABLE, ESP, RESERVED, C_DRIVE),
     "Fedora": (TABLE, ESP, BOOT, part("btrfs", "fedora")),
     "TrueNAS": (TABLE, GRUB, ESP, part("zfs_member", "boot-pool")),
 }
@@ -71,14 +71,17 @@ DATA = {
     "ext4": ((TABLE, part("ext4", last_mount="/backup")), "/backup"),
     "ext4 of a container": ((TABLE, ROOT), "ext4"),
     "ext4 in place of a system": ((TABLE, ESP, part("ext4", last_mount="/tank")), "/tank"),
+    "NTFS from a Mac": ((TABLE, ESP, part("ntfs", "Films", partition_type=WINDOWS)), "ntfs Films"),
+    "XFS in place of a system": ((TABLE, GRUB, ESP, part("xfs")), "xfs"),
+    "encrypted Linux": ((TABLE, ESP, BOOT, part("crypto_LUKS")), "encrypted data"),
     "no signature": ((whole("unknown", uuid=""),), "unknown data"),
     "empty partitions": ((TABLE,), "partitions"),
     "Windows with D:": ((*OTHER_SYSTEMS["Windows"], evolve(C_DRIVE, uuid="d")), "ntfs"),
     "Windows with VeraCrypt": ((*OTHER_SYSTEMS["Windows"], part("unknown", uuid="")), "unknown data"),
     "Debian with /home": ((TABLE, ESP, ROOT, part("ext4", last_mount="/home")), "/home"),
     "Debian with a pool": ((TABLE, ESP, ROOT, part("zfs_member", "tank")), "tank"),
-    "Debian with guests": ((TABLE, ESP, part("LVM2_member", "vg0", has_guests=True)), "volumes of guests"),
-    "Ubuntu with more volumes": ((TABLE, ESP, part("LVM2_member", "vg", logical_volumes=2)), "several"),
+    "Debian with guests": ((TABLE, BOOT, part("LVM2_member", "vg0", has_guests=True)), "volumes of guests"),
+    "Ubuntu with more volumes": ((TABLE, BOOT, part("LVM2_member", "vg", logical_volumes=2)), "several"),
     "group behind GRUB": ((TABLE, GRUB, part("LVM2_member", "vg", logical_volumes=1)), "volume group vg"),
 }
 

@@ -42,6 +42,7 @@ async def test_a_package_that_does_not_install_freezes_no_settings(tmp_path):
         assert "no-such-tool" in str(first["unfinished_steps"])
         (machine.root / "etc/cron.d/deleted").unlink()
         put(machine, "etc/cron.d/added")
+        await world.until_over(await world.call("POST", f"/api/hosts/{host['id']}/repair", {}, expect=202))
         plan = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true")
         assert "all changes since" not in str(plan)
 

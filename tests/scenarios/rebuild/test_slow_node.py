@@ -9,11 +9,13 @@ import trio
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.packages import KERNEL, TOOLS, offer_updates
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.node.machine import describe_command
 from scenarios.cluster.clusters import cluster_with
 from scenarios.rebuild.failed_boots import HOST, node_of
 from scenarios.recovery.dead_nodes import share
+from support.simulator import network
 from support.simulator.charges import slowed
 
 HOURS = 3 * 3600
@@ -136,3 +138,39 @@ async def test_no_override_drops_a_migration_that_provd_cannot_plan(tmp_path):
             plan = await world.call("POST", f"{HOST}/rebuild?dry_run=true", request | {"drain": False})
         assert plan["overridable"]
         assert [guest["vmid"] for guest in plan["given_up"]] == [100, 101, 102]
+
+
+@pytest.mark.parametrize(
+    "failure",
+    [
+        patch(
+            "provd.proxmox.read.placement.capacity.once_per_dry_run", side_effect=ClusterFailed("no login")
+        ),
+        patch("provd.provisioning.preflight.collect._survey_beside", return_value=NoAnswer("no response")),
+    ],
+    ids=["targets", "cluster"],
+)
+async def test_no_override_discards_guests_because_another_node_was_not_read(tmp_path, failure):
+    async with node_of(tmp_path, 3) as node:
+        request = {"restart_guests": True, "force": "pve3", "accept_untested": ["replication"]}
+        await node.world.call("POST", f"{HOST}/rebuild?dry_run=true", request)
+        with failure:
+            refusal = await node.world.call("POST", f"{HOST}/rebuild", request, expect=409)
+        assert '"drain": false' in refusal["detail"]
+
+
+@pytest.mark.simulated
+async def test_a_cluster_whose_requests_are_all_slow_is_read(tmp_path, simulation):
+    delay = simulation.delay
+
+    async def slowly(seconds, subject):
+        await delay(12 if seconds == network.REQUEST_SECONDS else seconds, subject)
+
+    simulation.limit = HOURS
+    async with node_of(tmp_path, 3) as node:
+        node.world.client.timeout = HOURS
+        await node.world.stop()
+        with patch.object(simulation, "delay", slowly):
+            await node.world.start()
+            plan = await node.world.call("POST", f"{HOST}/rebuild?dry_run=true", {})
+        assert plan["member"], plan["message"]

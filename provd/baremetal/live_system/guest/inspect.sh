@@ -60,7 +60,7 @@ probed() {
     sed -n "s/^$1=//p" /tmp/signature | head -n 1 | clean
 }
 
-# volume_on NAME SECTORS: prints a line with a `Volume` of provd/domain/disks/volumes.py, unless it is empty.
+# volume_on NAME SECTORS: prints a line with a `Volume` of provd/domain/disks/volumes.py, if there is one.
 volume_on() {
     timeout 20 /bin/blkid -p -o export "/dev/$1" >/tmp/signature 2>/dev/null
     kind=$(probed TYPE) label=$(probed LABEL) mounted= guests=false count=0
@@ -72,7 +72,8 @@ volume_on() {
         ext[234]) mounted=$(last_mount_of "$1") ;;
         zfs_member) [ "$label" != rpool ] || (pool_member "/dev/$1") >>/tmp/root-pool ;;
         "")
-            ! is_unused_at "$1" 0 || ! is_unused_at "$1" $(($2 > 2048 ? $2 - 2048 : 0)) || return 0
+            grep -q ^PART_ENTRY_TYPE= /tmp/signature ||
+                ! is_unused_at "$1" 0 || ! is_unused_at "$1" $(($2 > 2048 ? $2 - 2048 : 0)) || return 0
             grep -q ^PTTYPE= /tmp/signature && kind=partitions || kind=unknown ;;
     esac
     [ "$(probed PART_ENTRY_FLAGS)" = 0x80 ] && active=true || active=false

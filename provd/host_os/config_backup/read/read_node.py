@@ -128,7 +128,7 @@ class SystemReader:
         with it, or lacks too much.
         """
         is_compared = running.machine_id and running.machine_id == pinned.facts.compared_with
-        if host.state is not State.READY or pinned.facts.revival or not (is_compared and pinned.missing):
+        if host.state is not State.READY or not (is_compared and pinned.missing):
             return None
         system = with_missing(running, saved, json.loads(pinned.missing), host.state_since.timestamp())
         return system and self.with_newer_password(system, running)

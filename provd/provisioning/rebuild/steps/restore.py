@@ -10,6 +10,7 @@ from attrs import evolve
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import Incomplete, ProfileFailed
+from provd.domain.lifecycle import State
 from provd.domain.provisioning.restore import Restore
 from provd.domain.steps import Idle
 from provd.host_os.config_backup.read.collect import Detail, read_settings
@@ -21,6 +22,7 @@ from provd.host_os.restore.compare import SETTLING, Differences, differences
 from provd.host_os.restore.operation_plan import restore_plan
 from provd.host_os.restore.plan import RestorePlan
 from provd.host_os.restore.preview import forecast, shown
+from provd.host_os.restore.still_missing import without_later_changes
 from provd.host_os.scripts import Run
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step
@@ -118,6 +120,10 @@ async def _compare(context: Context) -> str:
         missing, new = await _differences(context, plan)
         if not missing.keys() & SETTLING:
             break
+    # In a repair, the owner has used the system. What it had got back and lacks now is the owner's change.
+    machine_id = backup.facts.compared_with if context.host.state is State.READY else new.machine_id
+    if backup.missing and backup.facts.compared_with == new.machine_id != "":
+        missing = without_later_changes(missing, json.loads(backup.missing))
     result = "restore verified"
     # If corosync did not run on the old system, each broken link of the new one counts.
     if unread := plan.old.names("unread") - {"corosync"}:
@@ -133,7 +139,7 @@ async def _compare(context: Context) -> str:
     def write(change: Change) -> None:
         """Save the differences with the configuration backup, and log them and the announced losses."""
         config_backup.set_missing(change.db, backup.id, json.dumps(missing))
-        config_backup.set_facts(change.db, backup.id, evolve(backup.facts, compared_with=new.machine_id))
+        config_backup.set_facts(change.db, backup.id, evolve(backup.facts, compared_with=machine_id))
         for line in announced:
             change.note(context.activity(Event.SETTINGS_MISSING, line))
         change.note(context.activity(Event.SETTINGS_MISSING, result, level))

@@ -37,6 +37,8 @@ async def test_only_what_never_came_back_is_taken_from_the_old_system(old, new, 
     assert sorted(third.read("run/packages").split()) == ["iperf3", "rare"]
 
 
-@pytest.mark.parametrize("missing", [{"ZFS pools": ["tank"]}, {"files": ["/etc/a.conf.dpkg-old"]}])
+@pytest.mark.parametrize(
+    "missing", [{"ZFS pools": ["tank"]}, {"files": ["/etc/a.conf.dpkg-old"]}, {"files": ["/etc/passwd"]}]
+)
 async def test_other_differences_need_the_whole_old_system(old, new, missing):
     assert with_missing((await new.plan()).old, (await old.plan()).old, missing, 0) is None

@@ -137,6 +137,7 @@ def test_no_serial_number_gives_up_the_system_of_a_removed_host(volumes):
     assert found(inspected, "data").advice.endswith("override this check.")
     assert not after_inspection(inspected, volumes).question
     assert not after_inspection(machine(system=OF_REMOVED_HOST), ()).question
+    assert after_inspection(machine("S6B0001", system=OF_REMOVED_HOST), DATA["Debian with /home"][0]).question
     for mode in (BootMode.PLAIN, BootMode.ORIGINAL):
         assert blockers(machine("S6B0001", system=OF_REMOVED_HOST, mode=mode)) == {"data"}
 
@@ -167,8 +168,9 @@ def test_an_unfinished_installation_is_repeated_if_it_is_known_to_have_no_guest(
 
     assert not blockers(facts)
     assert not after_inspection(facts, OLD_PVE).question
-    assert not after_inspection(facts, (TABLE, part("unknown"))).question
-    for opaque in (ROOT_POOL, ON_BTRFS):
+    without_pool = (*OLD_PVE[:-1], evolve(PVE, logical_volumes=1))
+    unformatted = (TABLE, part("unknown"))
+    for opaque in (ROOT_POOL, ON_BTRFS, without_pool, unformatted, PROXMOX_SYSTEMS["backup server"][0]):
         assert bool(after_inspection(facts, opaque).question) != is_empty
     assert "volumes of guests" in after_inspection(facts, WITH_GUESTS).question
     assert "tank" in after_inspection(facts, TANK).question
@@ -185,6 +187,13 @@ def test_a_used_host_outside_the_cluster_blocks_and_its_override_is_enough(known
     assert not after_inspection(facts, WITH_GUESTS).question
     assert "tank" in after_inspection(facts, TANK).question
     assert "btrfs" in after_inspection(facts, DATA["btrfs"][0]).question
+
+
+def test_the_override_of_a_system_gives_up_no_other_system():
+    assert after_inspection(machine(system=USED), PROXMOX_SYSTEMS["renamed"][0]).question
+    system_disk = Disk(device="/dev/sda", serial="WX1234", system=True)
+    facts = evolve(machine(system=USED), hardware=evolve(HARDWARE, disks=(system_disk, nvme(None))))
+    assert "volumes of guests" in after_inspection(facts, WITH_GUESTS).question
 
 
 def test_a_running_node_is_known_by_the_uuids_of_its_volumes():

@@ -286,6 +286,8 @@ async def test_an_unchanged_file_keeps_the_disk_that_an_edit_has_chosen(parts, l
     await send(parts, "POST", "/edit", {"disks": ["NEW1"]})
     plan = await apply(parts, BARE)
     assert (plan["changes"], plan["notes"], await options(parts)) == ([], [], {"disks": ["NEW1"]})
+    host = parts.app_state.host(HostId(1))
+    assert (host.declared.disks, host.learned.disks) == (None, ("NEW1",))  # So it gives up no data.
 
 
 @pytest.mark.parametrize(

@@ -46,6 +46,8 @@ def _clearance(facts: RebuildFacts) -> Clearance:
         or bool(old.unknown_system_address)
         or (is_unrecognized and not facts.contents)
     )
+    if selection.chosen and any(disk.system for disk in selection.latest.disks):
+        discards_system &= any(disk.system for disk in selection.chosen)
     is_system = bool(selection.chosen) and all(disk.system for disk in selection.chosen)
     return evolve(
         old.known.clearance,
@@ -81,13 +83,15 @@ def _known_losses(facts: RebuildFacts) -> Iterator[Loss]:
 def _how_to_erase(facts: RebuildFacts, disk: Disk) -> str:
     serial = stable_name(disk, facts.disk_selection.latest.disks)
     if serial and not facts.contents and not evolve(_clearance(facts), serials=(serial,)).objection(disk):
-        return f"name it by its serial number: `provd host rebuild {facts.host.hostname} --disk {serial}`"
+        verb = "edit" if facts.choices.new_cluster else "rebuild"
+        return f"name it by its serial number: `provd host {verb} {facts.host.hostname} --disk {serial}`"
     return _override(facts)
 
 
 def _override(facts: RebuildFacts) -> str:
     if facts.choices.new_cluster:  # The creation of a cluster has no override.
-        return f"run `provd host erase {facts.host.hostname}` first"
+        name = facts.host.hostname
+        return f"run `provd host erase {name}`, and then `provd host inspect {name}`"
     return "override this check"
 
 
@@ -104,7 +108,7 @@ def _unread_losses(facts: RebuildFacts) -> Iterator[Loss]:
         yield Loss(
             f"provd cannot read the disks of {facts.name}, which have had the system of another host.",
             Nature.UNREAD,
-            "To erase that system, copy what you need, and override this check.",
+            f"To erase that system, copy what you need, and {_override(facts)}.",
         )
     elif not selection.boots_original:  # Another check requires serial numbers there.
         serials = stable_names(selection.names)
