@@ -7,8 +7,10 @@ from datetime import timedelta
 import trio
 from quart_trio import QuartTrio
 
+from deploy.lab.cluster.node import shadow
 from deploy.lab.cluster.node.machine import Machine as NodeMachine
 from deploy.lab.cluster.state import ClusterState, Guest
+from deploy.lab.homelab import CLUSTER_PASSWORD
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.root_directory import write_file
 from provd.store.database import now
@@ -102,6 +104,8 @@ class Replay:
         await self.boot(phases.get(state, Phase.IDLE))
         if state in ("joining", "joined") and "'restore_network'" in self.snapshot["rows"]:
             self.pin_card_names()
+        if "configuration backup: the root password" in self.snapshot["rows"]:
+            shadow.write(self.machine.root, shadow.hashed(CLUSTER_PASSWORD))
 
     async def install_by_hand(self):
         """Start a manually installed system, to which the release has added its temporary key."""

@@ -1,5 +1,6 @@
 """A plan says what will happen with the options that were given."""
 
+from contextlib import nullcontext
 from unittest.mock import AsyncMock, Mock
 
 import pytest
@@ -14,6 +15,10 @@ from provd.web.updates.api import _preview_view
 CURL = (Package("curl", "1", "2"),)
 
 
+def preflight_of(facts):
+    return Mock(collect_node=AsyncMock(return_value=facts), planning=lambda _: nullcontext({}))
+
+
 @pytest.mark.parametrize(
     ("packages", "restart", "summary"),
     [
@@ -24,7 +29,7 @@ CURL = (Package("curl", "1", "2"),)
 )
 async def test_an_update_promises_no_restart_only_if_none_can_follow(packages, restart, summary):
     pending = Mock(ask=AsyncMock(return_value=Updates(packages=packages)), check_kernel=lambda *_: [])
-    checks = NodeChecks(Mock(collect_node=AsyncMock(return_value=GOOD)), pending, Mock())
+    checks = NodeChecks(preflight_of(GOOD), pending, Mock())
     found = await checks.update(GOOD.host.id, GuestConsent(), restart=restart)
     assert _preview_view(found.report.update_preview, "")["summary"] == summary
 
@@ -57,7 +62,7 @@ def test_a_replacement_advises_no_restore_that_was_asked_for(asked, restorable, 
 async def test_a_pair_hears_beforehand_what_an_unexpected_restart_costs(count, restart, warns):
     facts = seen(cluster=evolve(cluster(3), nodes=cluster(3).nodes[-count:]))
     pending = Mock(ask=AsyncMock(return_value=Updates(packages=CURL)), check_kernel=lambda *_: [])
-    checks = NodeChecks(Mock(collect_node=AsyncMock(return_value=facts)), pending, Mock())
+    checks = NodeChecks(preflight_of(facts), pending, Mock())
     found = await checks.update(GOOD.host.id, GuestConsent(), restart=restart)
     assert [check.result for check in found.report.checks if check.name == "quorum"] == (
         ["warning"] if warns else []

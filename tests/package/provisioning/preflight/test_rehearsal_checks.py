@@ -1,5 +1,6 @@
 """A rehearsal only warns of the doubts that it will settle."""
 
+from contextlib import nullcontext
 from unittest.mock import AsyncMock, Mock
 
 import pytest
@@ -14,6 +15,7 @@ from provd.rehearsal.start import RehearsalRequest, RehearsalStarter
 @pytest.mark.parametrize("name", ["boot entry", "boot servers", "secure boot"])
 async def test_a_doubt_is_a_warning_without_advice_to_rehearse_or_override(name):
     checks = AsyncMock()
+    checks.preflight.planning = lambda _: nullcontext({})
     checks.preflight.collect.return_value = with_facts(
         GOOD,
         busy="Update 1 is in progress",  # This skips the checks of the reboot.

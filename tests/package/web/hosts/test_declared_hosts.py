@@ -179,7 +179,7 @@ async def test_an_export_does_not_undo_a_later_move(parts: Parts) -> None:
     assert "pve1 keeps the option `disks`" in plan["notes"][0]
     assert "`provd host edit pve1`" in plan["notes"][0]
     assert (await apply(parts, BARE))["notes"] == []
-    assert await export(parts) == [BARE | {"options": {"disks": ["NEW2"]}}]
+    assert await export(parts) == [BARE | {"learned": {"disks": ["NEW2"]}}]
     await send(parts, "POST", "/edit", {"disks": ["NEW1"]})
     assert await options(parts) == {"disks": ["NEW1"]}
 
