@@ -230,10 +230,11 @@ def _moved(stop_request: StopRequest, facts: StopFacts, plan: GuestPlan) -> Chec
                 "Shut them down first." if stop_request.purpose is Purpose.REMOVAL else ALLOW_RESTART
             )
         check = blocked("guests", " ".join(messages), evidence, " ".join(advice))
-        capacities = {} if isinstance(facts.migrations, NoAnswer) else facts.migrations.capacities
-        is_unasked = any(isinstance(capacities.get(target), NoAnswer) for target in facts.targets)
-        if stop_request.purpose is Purpose.REBUILD and not stop_request.is_due and (unallowed or is_unasked):
-            return _unplanned(stop_request, check)
+        if stop_request.purpose is Purpose.REBUILD and not stop_request.is_due:
+            if unallowed:  # Consent loses nothing, so no override is offered in its place.
+                return evolve(check, final=True)
+            if _may_fit_unread_target(facts, stuck):
+                return _unplanned(stop_request, check)
         return evolve(check, guests=tuple(move.guest for move in (*stuck, *unallowed)))
     moving = [*(move.guest for move in plan.moves), *plan.busy]
     if not moving:
@@ -257,6 +258,16 @@ def _moved(stop_request: StopRequest, facts: StopFacts, plan: GuestPlan) -> Chec
     if plan.busy:
         return warning("guests", message, evidence)
     return evolve(_ok_or_warning(stop_request)("guests", message, evidence), routine=True)
+
+
+def _may_fit_unread_target(facts: StopFacts, stuck: Collection[Placement]) -> bool:
+    """Whether one of these guests only lacks a target, while provd could not ask a node that is online."""
+    found = facts.migrations
+    if isinstance(found, NoAnswer):
+        return False
+    vmids = {move.guest.vmid for move in stuck}
+    is_free = any(move.guest.vmid in vmids and not move.obstacle for move in found.each)
+    return is_free and any(isinstance(found.capacities.get(target), NoAnswer) for target in facts.targets)
 
 
 def _ok_or_warning(stop_request: StopRequest) -> Callable[[str, str, str], Check]:

@@ -5,6 +5,7 @@ A record only blocks a rebuild, or tells the live system's look what to recogniz
 
 from contextlib import suppress
 from datetime import timedelta
+from itertools import starmap
 
 from attrs import Factory, evolve, frozen
 
@@ -16,7 +17,7 @@ from provd.domain.disks.names import stable_names
 from provd.domain.disks.recognition import is_called
 from provd.domain.disks.resolution import UnclearDisk, resolve
 from provd.domain.disks.selection import DiskSelection
-from provd.domain.hosts import Host
+from provd.domain.hosts import Host, Mac
 from provd.domain.lifecycle import State
 from provd.store import operations
 from provd.store.baremetal import disk_selections, installed_systems, installer_logs
@@ -56,10 +57,13 @@ def known_system(db: Db, host: Host, names: tuple[str, ...], *, is_read: bool) -
 def _is_of_another_host(db: Db, host: Host, names: tuple[str, ...]) -> bool:
     """Whether a removed host has had its system on this machine, or any host on one of the named disks."""
     serials = stable_names(names)
-    return not installed_systems.is_erased(db, host, None, ()) and any(
-        mac == host.mac or any(is_called(disk, serial) for disk in disks for serial in serials)
-        for mac, disks in installed_systems.of_other_hosts(db, host)
-    )
+
+    def is_here(mac: Mac, disks: list[Disk]) -> bool:
+        if mac == host.mac:
+            return not installed_systems.is_erased(db, host, None, disks)
+        return any(is_called(disk, serial) for disk in disks for serial in serials)
+
+    return any(starmap(is_here, installed_systems.of_other_hosts(db, host)))
 
 
 def _of_history(db: Db, host: Host, names: tuple[str, ...], *, is_read: bool) -> KnownSystem:

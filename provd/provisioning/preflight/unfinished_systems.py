@@ -25,13 +25,13 @@ class UnfinishedSystems:
     async def add_to(self, facts: RebuildFacts) -> RebuildFacts:
         """Add to the facts whether the unfinished system has guests, if a login shows that."""
         known = facts.old_system.known
-        if not known.clearance.own_tables or facts.is_running_node:
+        if not known.is_unfinished or facts.is_running_node:
             return facts
         if (guests := await self._guests(facts.host)) is None:
             return facts
-        tables = () if guests else known.clearance.own_tables
-        clearance = evolve(known.clearance, own_tables=tables, own_has_no_guests=not guests)
-        return evolve(facts, old_system=evolve(facts.old_system, known=evolve(known, clearance=clearance)))
+        clearance = evolve(known.clearance, own_has_no_guests=not guests)
+        known = evolve(known, clearance=clearance, may_have_been_used=bool(guests))
+        return evolve(facts, old_system=evolve(facts.old_system, known=known))
 
     async def _guests(self, host: Host) -> frozenset[int] | None:
         """Return the system's guests, or None unless it accepts the key that was kept for a retry."""

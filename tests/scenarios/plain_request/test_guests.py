@@ -71,7 +71,7 @@ async def test_each_restart_needs_consent_and_keeps_the_snapshots_of_other_tools
         detail, fields = await refusal(world)
         assert fields == {"restart_guests": True}
         assert "would drop the ZFS snapshots" in detail
-        assert "force" not in detail
+        assert not re.search("force|discard", detail)
         assert "must restart" in (await refusal(world, {"force": "pve3"}))[0]
 
         await rebuild(world, **fields)

@@ -64,7 +64,13 @@ async def test_a_failed_zfs_system_is_erased_unasked_only_if_provd_can_log_in(wo
     await world.time_out_join(first)
     with world.cluster.edit() as state:
         state.nodes.pop(host["hostname"], None)
-    if not answers:
+    if answers:
+        guest = machine.root / f"etc/pve/nodes/{host['hostname']}/qemu-server/100.conf"
+        guest.parent.mkdir(parents=True, exist_ok=True)
+        guest.touch()
+        assert "system" in await refusal(world, host)
+        guest.unlink()
+    else:
         await world.power_off(machine)
 
     operation = await world.rebuild(host)
@@ -108,6 +114,22 @@ async def test_a_renamed_host_keeps_its_system_although_its_disk_is_named(world)
 
     await world.reported(operation, Event.DISKS_UNDECIDED, "removed host")
     assert machine.wipes() == 1
+
+
+async def test_an_erasure_of_one_machine_does_not_give_up_the_system_disk_of_another(world):
+    machine, host = await tower(world)
+    await install(world, machine, host)
+    spare = world.machine(2)
+    other = await world.register(spare, options={"cluster": "none"})
+    await install(world, spare, other)
+    await erase(world, spare, other, *spare.hardware.disks)
+
+    def knows_system(disk):
+        read = world.daemon.parts.store.read
+        known = read(lambda db: known_system(db, hosts.get(db, other["id"]), (disk.serial,), is_read=True))
+        return known.clearance.knows_system
+
+    assert (knows_system(machine.hardware.disks[0]), knows_system(spare.hardware.disks[0])) == (True, False)
 
 
 async def test_a_repetition_asks_about_the_pool_that_a_request_has_spared(world):
