@@ -101,9 +101,9 @@ async def test_asks_if_the_installer_finds_a_disk_that_the_live_system_has_misse
     await world.start()
     missed = Disk(name=name, size=1 << 36, serial="MISSED01", model="Lab SSD", live_driver=False)
     machine = world.machine(disks=(missed, Disk(name="sda", size=1 << 42, serial="TANK0001", model="HDD")))
-    write_data(machine, "sda", Kind.EXT4, "photos")
+    write_data(machine, "sda", Kind.WINDOWS, "Windows")  # By itself, it would be erased without a question.
     operation, view = await asked(world, machine, disks=["system disk"])
-    assert all(word in view["question"] for word in ("MISSED01", "erase", "ext4 photos"))
+    assert all(word in view["question"] for word in ("MISSED01", "erase", "ntfs Windows"))
     if name == "mmcblk0":
         await select(world, operation, "MISSED01", expect=422)
         return
