@@ -105,18 +105,6 @@ async def test_a_host_joins_with_its_configured_node_id_and_links(tmp_path: Path
         assert node.nodeid == 7
 
 
-async def test_a_standalone_host_is_ready_without_a_join(tmp_path: Path) -> None:
-    """The cluster does not change, and the temporary key is removed."""
-    async with open_world(tmp_path) as world:
-        await world.start()
-        machine = world.machine()
-        host, messages = await rebuilt(world, machine, cluster="none")
-        assert host["state"] == "ready"
-        assert world.node_states() == {"pve1": True}
-        assert "temporary SSH key removed and verified" in messages
-        assert not (machine.root / "root/.ssh/authorized_keys2").exists()
-
-
 async def test_without_a_cluster_every_host_is_standalone(tmp_path: Path) -> None:
     """Then no cluster password is needed."""
     async with open_world(tmp_path) as world:

@@ -45,10 +45,7 @@ async def test_the_other_node_keeps_its_quorum_if_it_connects_and_drops_out_whil
         assert world.rows("SELECT step FROM leftovers WHERE step = 'restore_votes'") == []
 
 
-@pytest.mark.parametrize("next_operation", ["repair", "rebuild"])
-async def test_votes_that_did_not_come_back_are_listed_and_come_with_the_next_operation(
-    tmp_path, next_operation
-):
+async def test_votes_that_did_not_come_back_are_listed_and_come_with_the_next_rebuild(tmp_path):
     async with joining(tmp_path) as (world, _, host, operation):
         world.set_faults(lock_busy=True)
         await world.until_over(operation)
@@ -56,7 +53,7 @@ async def test_votes_that_did_not_come_back_are_listed_and_come_with_the_next_op
         [(listed,)] = world.rows("SELECT message FROM leftovers")
         assert listed == "It has not got its 2 votes in the cluster back yet."
         world.set_faults(lock_busy=False)
-        started = await world.call("POST", f"/api/hosts/{host['id']}/{next_operation}", {}, expect=202)
+        started = await world.call("POST", f"/api/hosts/{host['id']}/rebuild", {}, expect=202)
         assert (await world.until_over(started))["outcome"] == "done", await world.messages(started)
         assert votes(world) == {"pve1": 1, "pve2": 2}
         assert world.rows("SELECT step FROM leftovers") == []
@@ -71,7 +68,8 @@ async def test_a_second_rebuild_that_ends_early_keeps_the_record_of_the_votes(tm
         world.set_faults(lock_busy=False)
         (faults / "snapshot").write_text("fail after")
         assert (await world.until_over(await world.rebuild(host)))["outcome"] == "failed"
-        await world.until_over(await world.call("POST", f"/api/hosts/{host['id']}/repair", {}, expect=202))
+        repair = await world.call("POST", f"/api/hosts/{host['id']}/repair", {}, expect=202)
+        assert (await world.until_over(repair))["outcome"] == "done", await world.messages(repair)
         assert votes(world) == {"pve1": 1, "pve2": 2}
         assert world.rows("SELECT step FROM leftovers") == []
 

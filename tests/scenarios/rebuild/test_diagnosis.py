@@ -182,6 +182,8 @@ CASES = {
     ),
     "the disk fails": Case("installer's log", faults={"write_error": True}, is_known=True),
 }
+WITH_OWN_TEST = ("switched off", "no such management NIC", "the installer is too old for the answer file")
+"""A longer test checks and follows their advice."""
 
 
 async def first_advice(lab, operation):
@@ -239,13 +241,17 @@ async def start(world, monkeypatch, case):
     return lab, operation
 
 
-@pytest.mark.parametrize("name", CASES)
-async def test_the_first_advice_helps(world, monkeypatch, name):
-    case = CASES[name]
-    lab, operation = await start(world, monkeypatch, case)
+async def expect_advice(lab, operation, case):
     lab.advice, guesses = await first_advice(lab, operation)
     assert case.words in lab.advice
     assert not (case.is_known and guesses)
+
+
+@pytest.mark.parametrize("name", [name for name in CASES if name not in WITH_OWN_TEST])
+async def test_the_first_advice_helps(world, monkeypatch, name):
+    case = CASES[name]
+    lab, operation = await start(world, monkeypatch, case)
+    await expect_advice(lab, operation, case)
     await case.follow(lab)
     over = await boot_again(lab, operation)
     assert over["outcome"] == "done", over["detail"]
@@ -272,8 +278,11 @@ async def test_a_diagnosis_that_waits_for_a_full_disk_is_logged_once(world, monk
         while not any(row.event == Event.BOOT_MISSING_HOP for row, _ in app_state.unwritten):
             await trio.sleep(late_boots.POLL_SECONDS)
         await trio.sleep(3 * late_boots.POLL_SECONDS)
-    await first_advice(lab, operation)
+    await expect_advice(lab, operation, CASES["switched off"])
     assert (await world.events(operation)).count(Event.BOOT_MISSING_HOP) == 1
+    await repair_hardware(lab)
+    over = await boot_again(lab, operation)
+    assert over["outcome"] == "done", over["detail"]
 
 
 async def test_a_refused_installer_waits_for_the_owner_and_the_next_plan_knows_why(world, monkeypatch):
@@ -299,7 +308,9 @@ async def test_a_refused_installer_waits_for_the_owner_and_the_next_plan_knows_w
 
 
 async def test_the_next_plan_names_another_refusal_until_an_installer_gets_its_answer(world, monkeypatch):
-    lab, operation = await start(world, monkeypatch, CASES["the installer is too old for the answer file"])
+    case = CASES["the installer is too old for the answer file"]
+    lab, operation = await start(world, monkeypatch, case)
+    await expect_advice(lab, operation, case)
     await world.until_over(operation)
 
     async def warnings():
@@ -308,7 +319,7 @@ async def test_the_next_plan_names_another_refusal_until_an_installer_gets_its_a
 
     [warning] = await warnings()
     assert "Import a newer ISO" in warning
-    await boot_newer_installer(lab)
+    await case.follow(lab)
     assert (await boot_again(lab, operation))["outcome"] == "done"
     assert await warnings() == []
 
@@ -349,7 +360,7 @@ async def test_a_boot_that_goes_on_after_a_late_fix_gets_no_new_warning(world, m
 
     monkeypatch.setattr(Machine, "_hang_in", unpack_slowly)
     lab, operation = await start(world, monkeypatch, CASES["no such management NIC"])
-    lab.advice, _ = await first_advice(lab, operation)
+    await expect_advice(lab, operation, CASES["no such management NIC"])
     await trio.sleep(8 * 60)
     await remove_nic_name(lab)
     over = await boot_again(lab, operation)

@@ -31,7 +31,13 @@ async def test_a_node_keeps_its_data_disks(tmp_path, boot):
         host = await world.register_node(machine)
         shown = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true")
         assert shown["serials"] == ["S6B0NX0000"]
-        assert (await world.until_over(await world.rebuild(host)))["outcome"] == "done"
+        over = await world.until_over(await world.rebuild(host))
+        assert over["outcome"] == "done"
+        events = await world.events(over)
+        assert Event.HOST_INSTALL_REPORTED in events
+        assert (Event.BOOT_LIVE_SYSTEM in events) is (boot != "installer_url")
+        if boot != "installer_url":
+            assert (Event.BOOT_DIRECT in events) is (boot == "no driver")
         assert erased(machine) == {"S6B0NX0000": 1}
         assert {slot: read_data(machine, slot) for slot in data} == data
 

@@ -5,7 +5,7 @@ from support.daemon.world import World
 
 
 async def test_only_a_good_machine_is_installed(world: World) -> None:
-    """A defective one is not erased."""
+    """A defective one is not erased. The host is standalone, so it is ready without a join."""
     await world.start()
     machine = world.machine()
     machine.faults.defective_memory = True
@@ -25,3 +25,7 @@ async def test_only_a_good_machine_is_installed(world: World) -> None:
     await world.reported(operation, Event.BOOT_LIVE_SYSTEM)
     assert (await world.until_over(operation))["outcome"] == "done"
     assert machine.wipes() == 1
+    assert (await world.host(host))["state"] == "ready"
+    assert world.node_states() == {"pve1": True}
+    assert "temporary SSH key removed and verified" in await world.messages(operation)
+    assert not (machine.root / "root/.ssh/authorized_keys2").exists()

@@ -19,30 +19,6 @@ from support.daemon.world import World, patch_daemons
 from support.timeouts import TIMEOUT
 
 
-async def test_a_ready_host_is_registered_once(world: World) -> None:
-    """With its name, addresses, hardware ID and the inventory's ID of its type."""
-    inventory = new_inventory()
-    use_inventory(world, inventory, nuc=TYPE_ID)
-    async with inventory.up():
-        await world.start()
-        machine = world.machine()
-        host, operation = await world.whole_rebuild(machine)
-        assert host["state"] == "ready", await world.messages(operation)
-        await world.reported(operation, Event.INVENTORY_TOLD)
-        host = await world.host(host)
-        assert host["inventory_pending"] is False
-        assert world.rows("SELECT * FROM registrations") == []
-    [received] = inventory.received
-    assert received.authorization == f"Bearer {TOKEN}"
-    assert received.hardware_id == host["hardware_id"]
-    assert received.server == {
-        "hostname": "nuc1",
-        "ip": machine.ip,
-        "mac": machine.mac,
-        "server_type_id": TYPE_ID,
-    }
-
-
 async def test_a_host_that_is_marked_as_ready_after_its_join_is_registered(world, tmp_path, monkeypatch):
     (orders := tmp_path / "faults").mkdir()
     (orders / "finish_join").write_text("fail before")
@@ -61,11 +37,12 @@ async def test_a_host_that_is_marked_as_ready_after_its_join_is_registered(world
 
 
 async def test_registers_the_host_when_the_inventory_is_back(world: World) -> None:
-    """Until then, the host is ready, and its page shows the error."""
+    """Once. Until then, the host is ready, and its page shows the error."""
     inventory = new_inventory()
     use_inventory(world, inventory, nuc=TYPE_ID)
     await world.start()
-    host, operation = await world.whole_rebuild(world.machine())
+    machine = world.machine()
+    host, operation = await world.whole_rebuild(machine)
     assert host["state"] == "ready", await world.messages(operation)
     assert operation["outcome"] == "done", await world.messages(operation)
     await world.reported(operation, Event.INVENTORY_PENDING, f"{FIRST_DELAY:.0f} s")
@@ -76,7 +53,16 @@ async def test_registers_the_host_when_the_inventory_is_back(world: World) -> No
         await inventory.asked(1)
         await world.reported(operation, Event.INVENTORY_TOLD)
     assert (await world.host(host))["inventory_pending"] is False
-    assert len(inventory.received) == 1
+    assert world.rows("SELECT * FROM registrations") == []
+    [received] = inventory.received
+    assert received.authorization == f"Bearer {TOKEN}"
+    assert received.hardware_id == host["hardware_id"]
+    assert received.server == {
+        "hostname": "nuc1",
+        "ip": machine.ip,
+        "mac": machine.mac,
+        "server_type_id": TYPE_ID,
+    }
 
 
 ANSWERS: dict[str, Callable[[str], bytes]] = {

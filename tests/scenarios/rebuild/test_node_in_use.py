@@ -194,16 +194,16 @@ async def test_a_restarted_provd_does_not_reboot_a_node_that_has_got_a_guest(tmp
 
 
 @pytest.mark.parametrize(
-    ("size", "mark"),
+    ("size", "marks"),
     [
-        (1, "var/lib/provd-holds-guests"),
-        (3, "var/lib/provd-holds-guests"),
-        (3, "etc/corosync/authkey.units-of-provd"),
+        (1, ["var/lib/provd-holds-guests"]),
+        (3, ["var/lib/provd-holds-guests", "etc/corosync/authkey.units-of-provd"]),
     ],
 )
-async def test_a_node_that_was_enabled_by_hand_after_an_earlier_rebuild_is_rebuilt(tmp_path, size, mark):
+async def test_a_node_that_was_enabled_by_hand_after_an_earlier_rebuild_is_rebuilt(tmp_path, size, marks):
     async with node_of(tmp_path, size) as node:
-        (node.machine.root / mark).touch()
+        for mark in marks:
+            (node.machine.root / mark).touch()
         rebuild = await node.rebuild("iso")
         node.machine.faults = Faults()
         assert (await node.world.until_over(rebuild))["outcome"] == "done"

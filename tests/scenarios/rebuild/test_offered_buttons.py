@@ -5,10 +5,12 @@ from functools import partial
 import pytest
 
 from package.web.page_lab import Page
+from provd.domain.activity import Event
 from provd.domain.lifecycle import State
 from scenarios.cluster.clusters import cluster_with
 from scenarios.rebuild.failed_boots import HOST, hanging, node_of
 from scenarios.rebuild.offers import offers_of
+from scenarios.updates.small_clusters import running
 
 pytestmark = pytest.mark.simulated
 
@@ -78,9 +80,10 @@ async def test_a_half_installed_host_cannot_be_marked_as_ready(world):
 
 
 async def test_a_disabled_old_system_can_neither_be_dismissed_nor_marked_as_ready(tmp_path):
+    """The return of its guests can, and that is no change of the cluster: the node comes back by itself."""
     async with node_of(tmp_path, 3) as node:
         world = node.world
-        await node.cancel(await hanging(node, restart_guests=True))
+        await node.cancel(rebuild := await hanging(node))
         await until_seen_offline(world)
         await world.call("DELETE", f"{HOST}/leftovers/return_old_system", expect=409)
         await world.call("POST", f"{HOST}/ready", expect=409)
@@ -88,5 +91,8 @@ async def test_a_disabled_old_system_can_neither_be_dismissed_nor_marked_as_read
         assert "[Dismiss] leftovers return_guests" in offers
         assert "[Dismiss] leftovers return_old_system" not in offers
         assert "[Mark as ready]" not in offers
+        await world.call("DELETE", f"{HOST}/leftovers/return_guests", expect=204)
         await node.press_reset()
+        await world.reported({"id": rebuild["id"] + 1}, Event.REPAIR_STARTED)
         await node.until_repaired()
+        assert (all(world.node_states().values()), running(world)) == (True, {100, 101, 102})

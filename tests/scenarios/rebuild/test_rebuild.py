@@ -22,6 +22,8 @@ async def test_a_machine_becomes_a_node(world: World) -> None:
     states = [line["after"] for line in await world.activity(operation) if line["after"] != line["before"]]
     assert states == [str(state) for state in REBUILD_STATES]
     assert world.rows("SELECT sealed_key, sealed_answer FROM operations") == [(None, None)]
+    [image] = (await world.call("GET", "/api/images"))["images"]
+    assert image["proven_by"] == operation["id"]
     await assert_nothing_lingers(world, machine)
     await world.power_off(machine)
     await world.power_on_node(machine)

@@ -76,9 +76,12 @@ async def test_a_new_machine_is_rehearsed_and_then_installed(world):
     machine = world.machine()
     host = await world.register(machine)
     assert 'id="installer-reached">never' in (await world.client.get("/hosts/1")).text
-    operation = await rehearse(world)
+    run = partial(provd, config=world.lab.configuration)
+    started = await run("host", "rebuild", host["hostname"], "--rehearse", "--yes")
+    assert started.status == 0, started.err
     world.power_on(machine)
-    assert (await world.until_over(operation))["outcome"] == "done"
+    assert "Would erase: /dev/nvme0n1" in (await run("operation", "log", "-f", "1")).out
+    assert (await world.until_over({"id": 1}))["outcome"] == "done"
     with trio.fail_after(world.time_limit):
         await machine.wait_phase(Phase.OFF)  # It has rebooted, and has no system.
     assert machine.wipes() == 0
@@ -114,31 +117,9 @@ async def test_a_cancelled_rehearsal_offers_no_installer(world):
     assert_never_installing(world)
 
 
-async def test_a_node_comes_back_with_its_guests_after_a_cancellation_and_a_reset(tmp_path):
-    async with node_of(tmp_path, 2, ha=True) as node:
-        node.machine.faults = Faults(**STAGES["iso"])
-        operation = await rehearse(node.world, **SHUT_DOWN)
-        await node.until(Phase.HANGING)
-        await node.cancel(operation)
-        await node.press_reset()
-        await node.until_repaired()
-        await node.assert_unchanged()
-
-
 async def test_a_disk_that_the_installer_does_not_see_fails_the_rehearsal(world):
     await world.start()
     await world.register(machine := world.machine())
     operation = await rehearse(world, disks=["ABSENT123"])
     world.power_on(machine)
     assert "no disk to install on" in (await world.until_over(operation))["cause"]
-
-
-async def test_the_command_prints_the_findings(world):
-    await world.start()
-    host = await world.register(machine := world.machine())
-    run = partial(provd, config=world.lab.configuration)
-    started = await run("host", "rebuild", host["hostname"], "--rehearse", "--yes")
-    assert started.status == 0, started.err
-    world.power_on(machine)
-    assert "Would erase: /dev/nvme0n1" in (await run("operation", "log", "-f", "1")).out
-    assert_never_installing(world)

@@ -148,25 +148,27 @@ async def test_the_commands_at_a_removal_undo_all_changes(tmp_path, size, ending
         assert not any(job.disable for job in state.replication)
 
 
+def as_the_user_of_the_container(patch):
+    patch.setattr("provd.web.http.server.connected_user", lambda _: "provd")
+
+
 @pytest.mark.parametrize("start", [hanging, hanging_rehearsal])
-async def test_repairs_that_never_reach_the_node_do_not_end_its_automatic_return(tmp_path, start):
+async def test_repairs_that_never_reach_the_node_do_not_end_its_automatic_return(
+    tmp_path, monkeypatch, start
+):
+    """A repair by the user provd does not count as the daemon's own."""
+    patch_daemons(monkeypatch, as_the_user_of_the_container)
     async with node_of(tmp_path, 2, ha=True) as node:
         await node.cancel(await start(node))
         assert "cannot log in" in (await node.repair())["cause"]
         for _ in range(3):
             await node.cancel(last := await node.world.call("POST", f"{HOST}/repair", expect=202))
+        await provd("host", "repair", NAME, config=node.world.lab.configuration)
+        await node.cancel(by_user := {"id": last["id"] + 1})
+        assert (await node.world.operation(by_user))["started_by"] == "user provd"
         await node.press_reset()
-        await until_repaired_after(node, last)
+        await until_repaired_after(node, by_user)
         await node.assert_unchanged()
-
-
-async def test_a_dismissed_return_of_guests_is_no_change_of_the_cluster(tmp_path):
-    async with node_of(tmp_path, 3) as node:
-        await node.cancel(rebuild := await hanging(node))
-        await node.world.call("DELETE", f"{HOST}/leftovers/return_guests", expect=204)
-        await node.press_reset()
-        await until_repaired_after(node, rebuild)
-        assert (all(node.world.node_states().values()), running(node.world)) == (True, {100, 101, 102})
 
 
 async def test_the_repair_after_a_rehearsal_waits_for_quorum(tmp_path):
@@ -352,22 +354,6 @@ async def test_a_node_that_has_left_gets_no_commands_for_its_old_system(tmp_path
         await node.cancel(await node.world.call("POST", f"{HOST}/replace", request, expect=202))
         await store.write(lambda db: node_readings.replace_all(db, {}))
         assert not re.search("pvesr enable|startall", " ".join(store.read(not_undone)))
-
-
-def as_the_user_of_the_container(patch):
-    patch.setattr("provd.web.http.server.connected_user", lambda _: "provd")
-
-
-async def test_a_repair_by_the_user_provd_is_not_the_daemons(tmp_path, monkeypatch):
-    patch_daemons(monkeypatch, as_the_user_of_the_container)
-    async with node_of(tmp_path, 2, ha=True) as node:
-        await node.cancel(rebuild := await hanging(node))
-        await provd("host", "repair", NAME, config=node.world.lab.configuration)
-        await node.cancel(repair := {"id": rebuild["id"] + 1})
-        assert (await node.world.operation(repair))["started_by"] == "user provd"
-        await node.press_reset()
-        await until_repaired_after(node, repair)
-        await node.assert_unchanged()
 
 
 def fail_to_enable(*, patch):

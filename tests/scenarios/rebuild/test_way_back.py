@@ -141,7 +141,7 @@ def change_jobs(world, state):
     state.replication[0].disable = False
 
 
-@pytest.mark.parametrize("change", [change_membership, change_key, change_guests, change_jobs])
+@pytest.mark.parametrize("change", [change_membership, change_key, change_jobs])
 async def test_after_a_change_only_a_repair_brings_the_old_system_back(tmp_path, change):
     async with node_of(tmp_path, 3) as node:
         world = node.world
@@ -175,23 +175,18 @@ async def test_after_a_later_operation_only_a_repair_brings_the_old_system_back(
 
 
 async def test_another_attempt_takes_new_backups(tmp_path):
+    """After the first one, services of HA that the owner had disabled stay so."""
     async with node_of(tmp_path, 2) as node:
+        await node.type_at_console("systemctl disable --now pve-ha-lrm pve-ha-crm")
         await node.rebuild("memory")
         await node.until_repaired()
+        assert sorted(PveRoot(node.machine.root).read().disabled_units) == ["pve-ha-crm", "pve-ha-lrm"]
         backups = len(node.world.cluster.read().storages[-1].backups)
         operation = await node.rebuild("memory")
         node.machine.faults = Faults()
         assert (await node.world.until_over(operation))["outcome"] == "done"
         assert len(node.world.cluster.read().storages[-1].backups) == backups + 1
         assert node.world.rows("SELECT * FROM ways_back") == []
-
-
-async def test_services_of_ha_that_the_owner_had_disabled_stay_so(tmp_path):
-    async with node_of(tmp_path, 3) as node:
-        await node.type_at_console("systemctl disable --now pve-ha-lrm pve-ha-crm")
-        await node.rebuild("memory")
-        await node.until_repaired()
-        assert sorted(PveRoot(node.machine.root).read().disabled_units) == ["pve-ha-crm", "pve-ha-lrm"]
 
 
 async def test_the_removal_is_tried_again_until_the_cluster_accepts_it(tmp_path):

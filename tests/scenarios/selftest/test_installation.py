@@ -216,12 +216,6 @@ async def test_another_machine_with_its_mac_gets_no_answer_file(bench):
     assert bench.world.rows("SELECT answered_at FROM operations") == [(None,)]
 
 
-async def test_a_rebuild_proves_its_image(bench):
-    await bench.world.start()
-    _, over = await bench.world.whole_rebuild(bench.world.machine())
-    assert (await bench.image())["proven_by"] == over["id"]
-
-
 async def test_a_dead_node_can_be_the_model(bench):
     await bench.start()
     await bench.world.register(bench.world.machine(4), hostname="pve4", options=MIRROR)

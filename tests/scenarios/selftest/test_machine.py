@@ -92,14 +92,24 @@ async def test_disks_that_stay_are_named(bench):
     assert f"local-lvm:vm-{result['vmid']}-disk-0" in over["detail"]
 
 
-async def test_a_cancelled_test_keeps_nothing(bench):
+async def test_of_two_simultaneous_tests_one_starts_and_keeps_nothing_if_it_is_cancelled(bench):
+    async def begin():
+        response = await bench.world.client.post("/api/selftests", json={"keep_minutes": 60})
+        statuses.append(response.status_code)
+
+    statuses = []
     await bench.start()
     bench.with_fault(never_powers_on=True)
-    operation = await bench.begin(keep_minutes=60)
+    async with trio.open_nursery() as nursery:
+        nursery.start_soon(begin)
+        nursery.start_soon(begin)
+    assert sorted(statuses) == [202, 409]
+    assert len(bench.world.rows("SELECT * FROM hosts")) == 2
+
     await bench.world.when(lambda: bench.world.call("GET", "/api/operations/1/progress"), boots)
     await destroy(bench, 409)
     await bench.world.call("POST", "/api/operations/1/cancel")
-    assert (await bench.result(operation))["machine_exists"] is False
+    assert (await bench.result({"id": 1}))["machine_exists"] is False
     assert bench.guests == []
 
 
@@ -121,20 +131,6 @@ async def test_a_machine_that_somebody_has_destroyed_is_not_called_kept(bench):
     over, result = await bench.run(keep_minutes=60)
     assert "was destroyed" in over["cause"]
     assert result["machine_exists"] is False
-
-
-async def test_of_two_simultaneous_tests_one_starts(bench):
-    async def begin():
-        statuses.append((await bench.world.client.post("/api/selftests", json={})).status_code)
-
-    statuses = []
-    await bench.start()
-    bench.with_fault(never_powers_on=True)
-    async with trio.open_nursery() as nursery:
-        nursery.start_soon(begin)
-        nursery.start_soon(begin)
-    assert sorted(statuses) == [202, 409]
-    assert len(bench.world.rows("SELECT * FROM hosts")) == 2
 
 
 async def test_a_restored_database_pauses_its_test_and_names_machines_that_it_does_not_know(bench):

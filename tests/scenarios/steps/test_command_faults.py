@@ -1,8 +1,8 @@
 """Each command that an operation sends to a node fails in turn, in each way, under the eyes of the judge.
 
-By default, the seed draws one command and one fault for each kind of operation. PROVD_COMMANDS=1-200 runs all
-faults for the commands with these numbers, each as a test such as `rescue-hang-12`. A repeated command counts
-once per step.
+By default, the seed draws one command and one fault for most kinds of operation, and PROVD_SEED=N for each.
+PROVD_COMMANDS=1-200 runs all faults for the commands with these numbers, each as a test such as
+`rescue-hang-12`. A repeated command counts once per step.
 
 A run without faults first lists the commands. Two faults are then skipped, because they repeat another one:
 `after` for a command that ends at once and changes no file and no process, which equals `before`, and
@@ -36,6 +36,10 @@ SCENES = {
     "return_with_volumes": ReturnWithVolumes,
 }
 WITHOUT_COMMANDS = ("wipe", "inspection")
+NOTHING_NEW = ("addition", "decommission", "rebuild", "rehearsal", "rejoin", "replacement")
+"""The faults that the default seed draws for them reach no code beyond that of other scenarios."""
+NUMBERS = os.environ.get("PROVD_COMMANDS", "").replace("-", " ").split()
+"""The first and the last number of the chosen commands."""
 DRAWN = "drawn"
 TIME_LIMIT = 200
 """After so many seconds, the owner cancels an operation that waits, and starts a dead node."""
@@ -162,7 +166,7 @@ def survey(kind, base):
 
 @pytest.fixture(autouse=True)
 def skip_needless_fault(kind, fault, number, tmp_path_factory):
-    if number != DRAWN:
+    if number != DRAWN and (NUMBERS or fault in ("after", "provd_dies")):
         count, repeats = survey(kind, tmp_path_factory.getbasetemp())
         if number > count:
             pytest.skip(f"{kind} has {count} commands")
@@ -171,14 +175,13 @@ def skip_needless_fault(kind, fault, number, tmp_path_factory):
 
 
 def cases():
-    ends = os.environ.get("PROVD_COMMANDS", "").replace("-", " ").split()
     for kind in (str(kind) for kind in SCENES if kind not in WITHOUT_COMMANDS):
-        if ends:
-            numbers = range(int(ends[0]), int(ends[-1]) + 1)
+        if NUMBERS:
+            numbers = range(int(NUMBERS[0]), int(NUMBERS[-1]) + 1)
             yield from ((kind, fault, number) for number in numbers for fault in FAULTS)
-        else:
+        elif os.environ.get("PROVD_SEED") or kind not in NOTHING_NEW:
             yield kind, Random(f"{kind} {SEED}").choice(FAULTS), DRAWN
-    if not ends:
+    if not NUMBERS:
         yield "replacement", "after", 2  # In its lock-out, after the installation. A retry would skip that.
         yield "restart", "before", 41  # The node does not get the request, and no repair restarts it.
         yield "addition", "hang", 35  # After its join, so it cannot be added again.
