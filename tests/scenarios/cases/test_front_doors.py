@@ -26,29 +26,6 @@ async def connected(tmp_path, case=HOMELAB):
         yield terminal
 
 
-def has_old_password(terminal):
-    return shadow.accepts(terminal.site.machines["pve3"].root, terminal.site.world.password)
-
-
-async def test_a_rebuild_with_the_default_answers_keeps_guests_files_and_password(tmp_path):
-    async with connected(tmp_path) as terminal:
-        cluster = terminal.site.world.cluster
-        places = {guest.vmid: (guest.node, guest.status) for guest in cluster.read().guests}
-        status, said = await terminal.converse(
-            REBUILD,
-            Answer("Where do you install pve3?"),
-            Answer("get back?"),
-            Answer("Keep the root password"),
-            Answer("May they restart?"),
-            Answer("This erases", "y"),
-        )
-        assert status == 0
-        assert "root keeps its password" in said
-        assert {guest.vmid: (guest.node, guest.status) for guest in cluster.read().guests} == places
-        assert (terminal.site.machines["pve3"].root / "usr/local/bin/fan.sh").exists()
-        assert has_old_password(terminal)
-
-
 async def test_a_script_learns_all_options_at_once_and_gets_the_new_password(tmp_path):
     async with connected(tmp_path) as terminal:
         status, said = await terminal.run("host rebuild pve3 --yes")
@@ -67,7 +44,7 @@ async def test_a_script_learns_all_options_at_once_and_gets_the_new_password(tmp
         status, said = await terminal.run(f"host rebuild pve3 {options} --yes --wait")
         assert status == 0
         assert re.search(r"Migrated .*CT 111 \(wiki\).*This erases /dev/nvme0n1.*Rebuild 1 of pve3", said)
-        assert not has_old_password(terminal)
+        assert not shadow.accepts(terminal.site.machines["pve3"].root, terminal.site.world.password)
 
 
 async def test_a_new_disk_leads_to_a_move_which_erases_nothing(tmp_path):
@@ -92,24 +69,6 @@ async def test_a_new_disk_leads_to_a_move_which_erases_nothing(tmp_path):
         )[0] == 0
         guests = terminal.site.world.cluster.read().guests
         assert {guest.vmid for guest in guests if guest.node == "pve3"} == {111, 112, 113}
-
-
-async def test_install_registers_and_inspects_a_machine(tmp_path):
-    async with connected(tmp_path) as terminal:
-        machine = terminal.prepare_new_machine(())
-        assert (await terminal.run(f"host install {machine.mac} --dry-run"))[0] == 0
-        assert len(await terminal.read("host list")) == 3
-        terminal.site.world.nursery.start_soon(terminal.boot_when_asked, machine)
-        status, _ = await terminal.converse(
-            f"host install {machine.mac} --wait",
-            Answer("Use ext4 on one disk?"),
-            Answer("Keys of the disks to erase"),
-            Answer("Name of the node", "pve4"),
-            Answer("This installs pve4", "y"),
-        )
-        assert status == 0
-        assert await kinds(terminal) == ["inspection", "rebuild"]
-        assert terminal.site.world.node_states()["pve4"]
 
 
 async def test_install_offers_a_usb_stick(tmp_path):

@@ -101,15 +101,6 @@ async def test_a_script_learns_all_consents_at_once_and_starts_one_step_at_a_tim
         assert at_home(terminal) == {100, 101}
 
 
-async def test_a_no_starts_nothing_further(tmp_path):
-    async with after_death(tmp_path, CONTROL) as terminal:
-        assert (await terminal.converse(RECOVER, Answer(RESCUE.question, "n")))[0] == 130
-        assert await kinds(terminal) == []
-        assert (await terminal.converse(RECOVER, RESCUE, NEW_DISK, Answer(REPLACE.question, "n")))[0] == 130
-        assert await kinds(terminal) == ["guests"]
-        assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0
-
-
 async def test_a_node_that_starts_again_is_not_replaced(tmp_path):
     async with after_death(tmp_path, CONTROL, loses_disk=False) as terminal:
         status, said = await terminal.converse(RECOVER, RESCUE, NOT_NOW)
@@ -207,7 +198,7 @@ async def test_a_single_node_gets_its_guests_back_and_a_loss_has_exit_code_1(tmp
         assert (await terminal.read("host guests pve1"))["guests"] == []
 
 
-async def test_it_waits_for_a_survivor_that_ha_has_reset(tmp_path):
+async def test_it_waits_for_a_survivor_that_ha_has_reset_and_a_no_starts_nothing_further(tmp_path):
     async with after_death(tmp_path, CONTROL) as terminal:
         site = terminal.site
         await site.world.power_off(site.machines["pve2"])
@@ -219,6 +210,11 @@ async def test_it_waits_for_a_survivor_that_ha_has_reset(tmp_path):
         assert "Waiting for another node" in said
         assert await kinds(terminal) == []
         await site.switch_on(site.machines["pve2"])
+
+        assert (await terminal.converse(RECOVER, Answer(RESCUE.question, "n")))[0] == 130
+        assert await kinds(terminal) == []
+        assert (await terminal.converse(RECOVER, RESCUE, NEW_DISK, Answer(REPLACE.question, "n")))[0] == 130
+        assert await kinds(terminal) == ["guests"]
         assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0
 
 
@@ -241,22 +237,6 @@ async def test_the_node_comes_back_from_a_usb_stick(tmp_path):
         assert status == 0
         assert at_home(terminal) == {100, 101}
         assert manual_install["fingerprint"] in said
-
-
-async def test_a_guest_that_was_off_stays_off_also_if_the_rescue_has_left_it_out(tmp_path):
-    spare = (
-        "      qemu-server/105.conf: |\n        name: spare\n        boot: order=scsi0\n        usb0: "
-        "host=1a86:7523\n"
-    )
-    spare += "        scsi0: nas:105/vm-105-disk-0.qcow2,size=8G\n  pve2: {}\n"
-    async with after_death(tmp_path, case_with(tmp_path, ("  pve2: {}\n", spare))) as terminal:
-        status, said = await terminal.converse(
-            RECOVER, Answer("Rescue it anyway?", "n"), RESCUE, NEW_DISK, REPLACE, RETURN
-        )
-        assert status == 0
-        assert at_home(terminal) == {100, 101}
-        assert "without usb0" in said
-        assert 105 not in terminal.site.world.cluster.read().starts
 
 
 def set_damaged(terminal, is_damaged):
@@ -290,6 +270,20 @@ async def test_a_guest_that_came_without_a_volume_stays_on_the_list_until_it_is_
         assert (await terminal.run(f"{RECOVER} {GO}"))[0] == 0
         await Owner(terminal.site).type_at("pve1", "pct start 100")
         assert at_home(terminal) == {100, 101}
+
+
+async def test_the_next_step_has_no_plan_of_a_replacement_with_a_wrong_password(tmp_path):
+    async with build_case(tmp_path / "lab", CONTROL) as site:
+        world = site.world
+        terminal = Terminal(site)
+        await terminal.connect()
+        await terminal.run("recovery check pve1")
+        await site.kill()
+        path = f"/api/hosts/{(await terminal.read('host show pve1'))['id']}/recovery/check"
+        for password, has_plan in (("wrong", False), (world.password, True)):
+            answer = await world.call("POST", path, {"replace": {"cluster_password": password}})
+            assert (answer["replacement"] is not None) is has_plan
+        assert (await terminal.run(f"{RECOVER} {OFF} --dry-run"))[0] == 0
 
 
 async def test_the_plans_explain_a_limited_storage_and_a_mount_point_from_run(tmp_path):
@@ -476,7 +470,19 @@ async def test_it_repeats_a_failed_join_and_then_an_unfinished_step(tmp_path):
         assert (await terminal.read("host unfinished pve1"))["leftovers"] == []
 
 
-async def test_a_discovered_machine_takes_the_place_of_the_node(tmp_path):
+SPARE = """\
+      qemu-server/105.conf: |
+        name: spare
+        boot: order=scsi0
+        usb0: host=1a86:7523
+        scsi0: nas:105/vm-105-disk-0.qcow2,size=8G
+  pve2: {}
+"""
+
+
+async def test_a_discovered_machine_takes_the_place_of_the_node_and_a_guest_that_was_off_stays_off(tmp_path):
+    """The rescue leaves that guest out."""
+
     async def advised_confirmations():
         messages = str(world.rows("SELECT message FROM activity"))
         return re.findall(r"`provd (machine confirm \w+)`", messages)
@@ -485,7 +491,8 @@ async def test_a_discovered_machine_takes_the_place_of_the_node(tmp_path):
         await terminal.boot_when_asked(machine)
         await terminal.run((await world.when(advised_confirmations, bool))[0])
 
-    async with after_death(tmp_path, CONTROL, loses_disk=False) as terminal:
+    case = case_with(tmp_path, ("  pve2: {}\n", SPARE))
+    async with after_death(tmp_path, case, loses_disk=False) as terminal:
         world = terminal.site.world
         assert "pve1" in (await terminal.run("recovery sheet"))[1]
         machine = terminal.prepare_new_machine(())
@@ -495,19 +502,11 @@ async def test_a_discovered_machine_takes_the_place_of_the_node(tmp_path):
         assert machine.mac in (await terminal.run("machine discovered"))[1]
         world.nursery.start_soon(boot_and_confirm)
         answers = RESCUE, Answer(HOW, "2"), Answer("Which machine?", "1"), REPLACE, RETURN
-        status, _ = await terminal.converse(RECOVER, *answers)
+        status, said = await terminal.converse(RECOVER, Answer("Rescue it anyway?", "n"), *answers)
         assert status == 0
         assert at_home(terminal) == {100, 101}
+        assert "without usb0" in said
+        assert 105 not in world.cluster.read().starts
         _, shown = await terminal.run("host show pve1")
         assert machine.mac in shown
         assert "CT 100 (wiki) running" in shown
-
-
-async def test_the_next_step_has_no_plan_of_a_replacement_with_a_wrong_password(tmp_path):
-    async with after_death(tmp_path, CONTROL) as terminal:
-        world = terminal.site.world
-        path = f"/api/hosts/{(await terminal.read('host show pve1'))['id']}/recovery/check"
-        for password, has_plan in (("wrong", False), (world.password, True)):
-            answer = await world.call("POST", path, {"replace": {"cluster_password": password}})
-            assert (answer["replacement"] is not None) is has_plan
-        assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0

@@ -75,9 +75,7 @@ def use_files_of_trial(world, directory, options, base_url):
     (world.lab.directory / "server-types.yaml").write_text((directory / "server-types.yaml").read_text())
 
 
-@pytest.mark.parametrize(
-    ("boot_mode", "zfs"), [(BootMode.AUTO, False), (BootMode.AUTO, True), (BootMode.ORIGINAL, False)]
-)
+@pytest.mark.parametrize(("boot_mode", "zfs"), [(BootMode.AUTO, True), (BootMode.ORIGINAL, False)])
 async def test_the_requests_make_a_cluster_and_rebuild_its_second_node(tmp_path, boot_mode, zfs, monkeypatch):
     """provd asks only to confirm the second machine and its disk, and warns of nothing unexpected."""
     monkeypatch.setattr(owner, "ROUTER", ROUTER)

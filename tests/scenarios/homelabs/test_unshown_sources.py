@@ -63,10 +63,7 @@ async def test_a_backup_with_fewer_volumes_than_the_replica_is_left_to_the_owner
         assert contents.owned_by(cluster.read(), guest.node, 100) == replica
 
 
-@pytest.mark.parametrize(
-    ("order", "node"), [("--from-replica 100 --accept-missing", "pve1"), ("--restore-guest 100", "pve3")]
-)
-async def test_a_newer_replica_with_fewer_volumes_is_left_to_the_owner(tmp_path, order, node):
+async def test_a_newer_replica_with_fewer_volumes_is_left_to_the_owner(tmp_path):
     async with build(tmp_path, homelab(COMPLETE, mp0="local", replica="pve1", replica_age=HOUR)) as site:
         world = site.world
         replica = contents.owned_by(world.cluster.read(), "pve1", 100)
@@ -78,8 +75,8 @@ async def test_a_newer_replica_with_fewer_volumes_is_left_to_the_owner(tmp_path,
                 await world.when(lambda: world.call("GET", owner.path), lambda host: host["operation_id"])
         assert not contents.owned_by(world.cluster.read(), "pve3", 100)
 
-        guest = await choose(owner, *order.split(), advice="offers that replica")
-        assert (guest.node, guest.lost) == (node, [])
+        guest = await choose(owner, "--from-replica", "100", "--accept-missing", advice="offers that replica")
+        assert (guest.node, guest.lost) == ("pve1", [])
         assert contents.owned_by(world.cluster.read(), "pve1", 100) == replica
 
 
@@ -123,6 +120,7 @@ async def test_a_guest_stays_off_whose_newer_backup_lacks_a_volume_of_the_shown_
 async def test_the_command_only_declines_a_replica_of_which_it_has_warned(tmp_path, is_in_plan):
     async with build(tmp_path, homelab(COMPLETE, mp0="local", replica="pve1", replica_age=HOUR)) as site:
         world = site.world
+        replica = contents.owned_by(world.cluster.read(), "pve1", 100)
         owner = await owner_of_dead_node(site)
         command = ("host", "replace", "pve3", "--restore-guest", "100", "--old-system-is-off", "--yes")
         # The dry run reads the replicas first, and then the start. One of them fails.
@@ -137,5 +135,8 @@ async def test_the_command_only_declines_a_replica_of_which_it_has_warned(tmp_pa
         world.power_on(site.machines["pve3"])
         await world.when(read_host, lambda host: host["operation_id"] is None, pause=2)
         if not is_in_plan:
-            await choose(owner, "--restore-guest", "100", advice="offers that replica")
+            assert not contents.owned_by(world.cluster.read(), "pve3", 100)
+            guest = await choose(owner, "--restore-guest", "100", advice="offers that replica")
+            assert (guest.node, guest.lost) == ("pve3", [])
+            assert contents.owned_by(world.cluster.read(), "pve1", 100) == replica
         assert len(contents.owned_by(world.cluster.read(), "pve3", 100)) == 2

@@ -122,57 +122,68 @@ async def test_a_plain_installation_leaves_a_rule_to_a_confirmation(tmp_path):
         assert (await world.call("GET", f"/api/hosts/{host['id']}/leftovers"))["leftovers"] == []
 
 
-@pytest.mark.parametrize("evidence", ["profile", "storage", "disk", "configuration backup", "guest"])
-async def test_a_pool_that_the_host_has_had_is_not_created_again(tmp_path, evidence):
-    async with open_world(tmp_path, trusted=True) as world:
-        machine, host = await installed(world)
-        if evidence == "profile":
-            await describe(world, host, pool("tank", "DATASDA"))
-            await apply(world, host)
-        elif evidence == "storage":
-            write_data(machine, "sda", Kind.ZFS, "tank")
-            await describe(world, host, {"id": "tank", "pool": "tank", "content": ["images"]})
-            await apply(world, host)
-        elif evidence == "disk":
-            write_data(machine, "sda", Kind.ZFS, "tank")
-            await describe(world, host, pool("tank", "DATASDA"))
-            export(machine, "sda")
-            await apply(world, host)
-        elif evidence == "guest":
-            with world.cluster.edit() as state:
-                config = {"scsi0": "tank:vm-100-disk-0"}
-                state.guests = [Guest(vmid=100, node=host["hostname"], status="stopped", config=config)]
-        else:
-            write_data(machine, "sda", Kind.ZFS, "tank")
-            await provd("host", "saved-settings", host["hostname"], "--take", config=world.lab.configuration)
-        wipe(machine, "sda")
-
-        drift = await describe(world, host, pool("tank", "DATASDA"))
-        assert "would hide that its data is missing" in drift["differences"][0]["obstacle"]
-        assert (await apply(world, host))["outcome"] == "failed"
-        assert pool_on(machine, "sda") == ""
-        rebuild = ("host", "rebuild", host["hostname"], "--dry-run")
-        with world.cluster.edit() as state:
-            state.guests = []
-        plan = await provd(*rebuild, config=world.lab.configuration)
-        assert "which provd does not create again" in " ".join((plan.out + plan.err).split())
-
-        data = write_data(machine, "sdb", Kind.ZFS, "tank")  # The owner creates it, as provd has advised.
-        assert (await apply(world, host))["outcome"] == "done"
-        assert (read_data(machine, "sdb"), pool_on(machine, "sda")) == (data, "")
-
-
-@pytest.mark.parametrize(("label", "named"), [("truenas", "DATASDA"), ("tank", "DATASDB")])
-async def test_provd_never_advises_to_erase_or_import_a_disk_of_a_guest(tmp_path, label, named):
-    async with open_world(tmp_path, trusted=True) as world:
-        machine, host = await installed(world)
-        write_data(machine, "sda", Kind.ZFS, label)
+async def leave_evidence(world, machine, host, evidence, name):
+    """Let provd see in one way that the host has a pool of this name."""
+    if evidence == "profile":
+        await describe(world, host, pool(name, "DATASDA"))
+        await apply(world, host)
+    elif evidence == "storage":
+        write_data(machine, "sda", Kind.ZFS, name)
+        await describe(world, host, {"id": name, "pool": name, "content": ["images"]})
+        await apply(world, host)
+    elif evidence == "disk":
+        write_data(machine, "sda", Kind.ZFS, name)
+        await describe(world, host, pool(name, "DATASDA"))
         export(machine, "sda")
+        await apply(world, host)
+    elif evidence == "guest":
+        with world.cluster.edit() as state:
+            config = {"scsi0": f"{name}:vm-100-disk-0"}
+            state.guests = [Guest(vmid=100, node=host["hostname"], status="stopped", config=config)]
+    else:
+        write_data(machine, "sda", Kind.ZFS, name)
+        await provd("host", "saved-settings", host["hostname"], "--take", config=world.lab.configuration)
+
+
+async def test_a_pool_that_the_host_has_had_is_not_created_again(tmp_path):
+    """Each kind of evidence has its own pool. The last one shows that provd still creates a new one."""
+    async with open_world(tmp_path, trusted=True) as world:
+        machine, host = await installed(world)
+        for evidence in ("backup", "guest", "disk", "storage", "profile"):
+            name = f"by-{evidence}"
+            await leave_evidence(world, machine, host, evidence, name)
+            assert pool_on(machine, "sda") == ("" if evidence == "guest" else name)
+            wipe(machine, "sda")
+
+            drift = await describe(world, host, pool(name, "DATASDA"))
+            assert "would hide that its data is missing" in drift["differences"][0]["obstacle"], evidence
+            assert (await apply(world, host))["outcome"] == "failed", evidence
+            assert pool_on(machine, "sda") == "", evidence
+            with world.cluster.edit() as state:
+                state.guests = []
+            plan = await provd(
+                "host", "rebuild", host["hostname"], "--dry-run", config=world.lab.configuration
+            )
+            assert "which provd does not create again" in " ".join((plan.out + plan.err).split()), evidence
+
+            data = write_data(machine, "sdb", Kind.ZFS, name)  # The owner creates it, as provd has advised.
+            assert (await apply(world, host))["outcome"] == "done", evidence
+            assert (read_data(machine, "sdb"), pool_on(machine, "sda")) == (data, ""), evidence
+            wipe(machine, "sdb")
+
+
+async def test_provd_never_advises_to_erase_or_import_a_disk_of_a_guest(tmp_path):
+    async with open_world(tmp_path, trusted=True) as world:
+        machine, host = await installed(world)
         with world.cluster.edit() as state:
             config = {"scsi1": machine.hardware.disks[1].udev["DEVLINKS"].split()[0]}
             state.guests = [Guest(vmid=100, node=host["hostname"], config=config)]
+        for label, named in (("truenas", "DATASDA"), ("tank", "DATASDB")):
+            wipe(machine, "sda")
+            write_data(machine, "sda", Kind.ZFS, label)
+            export(machine, "sda")
 
-        obstacle = (await describe(world, host, pool("tank", named)))["differences"][0]["obstacle"]
+            obstacle = (await describe(world, host, pool("tank", named)))["differences"][0]["obstacle"]
 
-        assert obstacle.startswith("VM 100 refers to")
-        assert not {"Wipe", "import`"} & set(obstacle.split())
+            assert obstacle.startswith("VM 100 refers to")
+            assert not {"Wipe", "import`"} & set(obstacle.split())
