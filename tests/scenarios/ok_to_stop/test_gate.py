@@ -1,4 +1,7 @@
-"""Each kind of operation meets each trouble twice: before its start, and just before its last look."""
+"""Each kind of operation meets each trouble twice: before its start, and just before its last look.
+
+A restart has the checks and the last look of an update.
+"""
 
 import re
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -141,15 +144,11 @@ async def test_a_vote_that_is_lost_during_the_shutdown_stops_the_restart(tmp_pat
         assert never_below_quorum(world) is True
 
 
-def column_of(kind):
-    return KINDS.index("update" if kind == "restart" else kind)
-
-
-@pytest.mark.parametrize("kind", [*KINDS, "restart"])
+@pytest.mark.parametrize("kind", KINDS)
 async def test_before_the_start(tmp_path, kind):
     async with open_lab(tmp_path, kind) as lab:
         for title, trouble in TROUBLES.items():
-            expected = trouble.at_start[column_of(kind)]
+            expected = trouble.at_start[KINDS.index(kind)]
             async with trouble.lasts(lab):
                 is_blocked, said = await lab.dry_run()
                 is_named = re.search(trouble.words, said) is not None
@@ -163,7 +162,7 @@ async def test_before_the_start(tmp_path, kind):
         assert lab.world.rows(f"SELECT id FROM operations WHERE host_id = {lab.host['id']}") == []
 
 
-@pytest.mark.parametrize("kind", [*KINDS, "restart"])
+@pytest.mark.parametrize("kind", KINDS)
 async def test_at_the_last_look(tmp_path, hold, kind):
     async with open_lab(tmp_path, kind) as lab:
         world = lab.world
@@ -173,7 +172,7 @@ async def test_at_the_last_look(tmp_path, hold, kind):
         lab.set_backup("first")
         hold.unlink()
         for title, trouble in TROUBLES.items():
-            expected = trouble.at_last_look[column_of(kind)]
+            expected = trouble.at_last_look[KINDS.index(kind)]
             if expected == CANNOT_BE:
                 continue
             async with trouble.lasts(lab):

@@ -5,7 +5,10 @@ from support.daemon.world import open_world
 
 
 async def test_guests_follow_their_bridge(tmp_path):
-    """The bridge is in no file, so the new system lacks it until the operator adds it."""
+    """The bridge is in no file, so the new system lacks it until the operator adds it.
+
+    The empty directory of a former OSD does not make the node one of Ceph.
+    """
     async with open_world(tmp_path, nodes=2, trusted=True) as world:
 
         def add_bridge(node):
@@ -15,6 +18,7 @@ async def test_guests_follow_their_bridge(tmp_path):
         machine = world.node_machine(3)
         host = await world.register_node(machine)
         await world.power_on_node(machine)
+        (machine.root / "var/lib/ceph/osd/ceph-0").mkdir(parents=True)
         with world.cluster.edit() as state:
             card = {"net0": "virtio=BC:24:11:00:00:02,bridge=vmbr7"}
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
@@ -42,3 +46,5 @@ async def test_guests_follow_their_bridge(tmp_path):
         assert over["outcome"] == "done", await world.messages(over)
         assert before[1] in world.cluster.read().guests
         assert world.cluster.read().ha_maintenance == []
+        assert world.rows("SELECT name FROM steps WHERE name LIKE '%ceph%' AND started_at NOTNULL") == []
+        assert world.rows("SELECT * FROM leftovers") == []

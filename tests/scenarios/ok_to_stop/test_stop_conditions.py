@@ -97,7 +97,10 @@ async def test_a_parked_guest_has_one_home(tmp_path):
             state.guests += [Guest(vmid=vmid, node="pve2") for vmid in (100, 101, 102)]
         before = places(world)
         (two, three) = (f"/api/hosts/{host['id']}/maintenance" for host in hosts)
-        await run(world, "POST", two)
+        over = await run(world, "POST", two)
+        page = (await world.client.get(f"/ops/{over['id']}")).text
+        assert 'id="end-maintenance-form"' in page
+        assert 'id="leftovers"' not in page
         assert "pve3" in places(world).values()
         for method, path in (("POST", three), ("DELETE", two), ("DELETE", three)):
             await run(world, method, path)
@@ -171,14 +174,6 @@ async def test_ceph_cannot_do_without_two_of_three_nodes(tmp_path):
         assert "ceph redundancy" in await blockers(world, f"{second}/rebuild")
 
 
-async def test_an_empty_directory_is_no_ceph(tmp_path):
-    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
-        (machine.root / "var/lib/ceph/osd/ceph-0").mkdir(parents=True)
-        await run(world, "POST", f"/api/hosts/{host['id']}/rebuild")
-        assert world.rows("SELECT name FROM steps WHERE name LIKE '%ceph%' AND started_at NOTNULL") == []
-        assert world.rows("SELECT * FROM leftovers") == []
-
-
 async def test_a_new_host_waits_to_join_while_a_node_may_be_off(tmp_path):
     async with open_world(tmp_path, nodes=3, trusted=True) as world:
         await world.start()
@@ -204,11 +199,3 @@ async def test_nobody_is_asked_to_give_up_a_guest_that_only_has_to_restart(tmp_p
         )
         assert said.status == 3
         assert "To go on, add: --restart-guests" in " ".join(said.err.split())
-
-
-async def test_the_page_of_a_maintenance_does_not_offer_to_forget_it(tmp_path):
-    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, [host]):
-        over = await run(world, "POST", f"/api/hosts/{host['id']}/maintenance", {})
-        page = (await world.client.get(f"/ops/{over['id']}")).text
-        assert 'id="end-maintenance-form"' in page
-        assert 'id="leftovers"' not in page

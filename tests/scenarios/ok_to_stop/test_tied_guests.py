@@ -129,22 +129,6 @@ async def test_a_replacement_brings_them_back_after_a_kill_and_a_failed_rebuild(
         assert len(state.storages[-1].backups) == 3
 
 
-@pytest.mark.simulated
-async def test_a_backup_without_progress_is_reported_and_can_still_finish(tmp_path):
-    async with node_with_tied_guests(tmp_path) as (world, machine, host):
-        world.time_limit = 1500
-        async with held([machine.root], "vzdump", "140*") as reached:
-            operation = await world.rebuild(host, **CONSENT)
-            await reached()
-            async with skipping_waits(world):
-                await world.reported(operation, Event.OPERATION_STALLED, "the backup of CT 140")
-            assert machine.wipes() == 0
-        assert (await world.until_over(operation))["outcome"] == "done"
-        assert machine.wipes() == 1
-        assert (await world.events(operation)).count(Event.OPERATION_STALLED) == 1
-        assert_is_whole(world)
-
-
 async def test_a_backup_that_has_skipped_files_erases_nothing(tmp_path):
     async with node_with_tied_guests(tmp_path) as (world, machine, host):
         with world.cluster.edit() as state:
@@ -160,7 +144,9 @@ async def test_a_backup_that_has_skipped_files_erases_nothing(tmp_path):
 
 @pytest.mark.simulated
 async def test_a_bind_mount_on_the_system_disk_blocks_until_it_is_on_a_data_disk(tmp_path):
+    """Then its backup makes no progress, which is reported, and can still finish."""
     async with node_with_tied_guests(tmp_path) as (world, machine, host):
+        world.time_limit = 1500
         write_file(machine.root / "srv/photos/first", "a photo")
         with world.cluster.edit() as state:
             state.guests[0].config["mp3"] = "/srv/photos,mp=/photos"
@@ -172,5 +158,14 @@ async def test_a_bind_mount_on_the_system_disk_blocks_until_it_is_on_a_data_disk
         data_disks.write_file(machine, "sda", "photos/first", "a photo")
         with world.cluster.edit() as state:
             state.guests[0].config["mp3"] = "/tank/photos,mp=/photos"
-        assert (await world.until_over(await world.rebuild(host, **CONSENT)))["outcome"] == "done"
+        async with held([machine.root], "vzdump", "140*") as reached:
+            operation = await world.rebuild(host, **CONSENT)
+            await reached()
+            async with skipping_waits(world):
+                await world.reported(operation, Event.OPERATION_STALLED, "the backup of CT 140")
+            assert machine.wipes() == 0
+        assert (await world.until_over(operation))["outcome"] == "done"
+        assert machine.wipes() == 1
+        assert (await world.events(operation)).count(Event.OPERATION_STALLED) == 1
+        assert_is_whole(world)
         assert (machine.root / "tank/photos/first").read_text() == "a photo"

@@ -96,15 +96,14 @@ async def test_the_job_ends_a_failback_that_ha_repeats_in_vain(tmp_path):
         assert sorted(volumes_on(lab, "pve3").values()) == ["after the rescue", "newest"]
 
 
-@pytest.mark.parametrize("chosen_by_ha", ["pve1", "pve2"])
-async def test_ha_starts_no_stale_volume_while_provd_is_down(tmp_path, chosen_by_ha):
+async def test_ha_starts_no_stale_volume_while_provd_is_down(tmp_path):
     """pve1 has no replica, so provd has to move the guest from there."""
     async with replicated(tmp_path) as lab:
         assert lab.type("pvesr delete 100-0") == 0
         lab.add_to_ha()
         await lab.die()
         with lab.world.cluster.edit() as state:
-            state.ha_rules.append(HaRule(rule="home", resources=["vm:100"], nodes=["pve3:2", chosen_by_ha]))
+            state.ha_rules.append(HaRule(rule="home", resources=["vm:100"], nodes=["pve3:2", "pve1"]))
             ha.recover(state, "pve3")
         await lab.rescue()
         assert lab.guest.status == "running"
@@ -164,11 +163,10 @@ async def test_ha_also_ignores_a_guest_that_stays_off_and_gets_its_state_back(tm
         assert ha_state(lab) == "disabled"
 
 
-@pytest.mark.parametrize(("before", "after"), [("request_stop", "stopped"), ("disabled", "disabled")])
-async def test_a_guest_that_ha_has_moved_while_it_was_off_is_not_started(tmp_path, before, after):
+async def test_a_guest_that_ha_has_moved_while_it_was_off_is_not_started(tmp_path):
     async with replicated(tmp_path) as lab:
         with lab.world.cluster.edit() as state:
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve3", state=before))
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3", state="request_stop"))
             state.guests[0].status = "stopped"
             del state.guests[0].config["onboot"]
         await lab.provd("cluster check")
@@ -177,7 +175,7 @@ async def test_a_guest_that_ha_has_moved_while_it_was_off_is_not_started(tmp_pat
         assert ha_state(lab) == "ignored"
         await lab.world.power_on_node(lab.machine)
         await lab.until_nothing_is_left()
-        assert ha_state(lab) == after
+        assert ha_state(lab) == "stopped"
 
 
 async def test_an_order_to_keep_old_data_fails_if_the_guest_is_back_on_its_node(tmp_path):

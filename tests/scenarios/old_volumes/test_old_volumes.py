@@ -133,7 +133,7 @@ async def test_no_job_points_at_an_old_volume_that_keeps_its_name_until_the_owne
 
 
 @pytest.mark.simulated
-async def test_a_job_that_waits_is_reported_although_its_step_was_dismissed(tmp_path):
+async def test_a_job_that_waits_is_reported_and_comes_back_although_its_step_was_dismissed(tmp_path):
     async with replicated(tmp_path) as lab:
         await lab.die()
         await lab.rescue()
@@ -144,6 +144,10 @@ async def test_a_job_that_waits_is_reported_although_its_step_was_dismissed(tmp_
         with trio.fail_after(lab.world.time_limit):
             while "a new replica needs 1 GiB" not in str(lab.world.rows("SELECT * FROM duties")):
                 await wait_for_change(0.2)
+        with lab.world.cluster.edit() as state:
+            contents.storage_of(state, DISK).free.clear()
+        await lab.until_targets(pve1=True, pve3=True)
+        lab.run_jobs()
 
 
 async def test_the_old_volume_is_offered_if_the_second_node_dies_too(tmp_path):
@@ -265,16 +269,6 @@ async def test_a_new_guest_with_the_same_id_gets_neither_the_job_nor_the_old_vol
         lab.migrate("pve3")
         await lab.provd("host volumes pve3 --use-old 100 -y --wait", status=1)
         assert lab.data == "after the rescue"
-
-
-async def test_a_job_comes_back_although_the_owner_has_dismissed_its_step(tmp_path):
-    async with replicated(tmp_path) as lab:
-        await lab.die()
-        await lab.rescue()
-        await lab.provd("host unfinished pve3 --dismiss replication_100")
-        await lab.world.power_on_node(lab.machine)
-        await lab.until_targets(pve1=True, pve3=True)
-        lab.run_jobs()
 
 
 @pytest.mark.parametrize("stage", ["rescued", "returning", "returned"])

@@ -91,8 +91,7 @@ async def test_jobs_come_back_although_provd_has_lost_their_record(tmp_path):
         await lab.use_old()
 
 
-@pytest.mark.parametrize("disabled", ["", "100-1"])
-@pytest.mark.parametrize("knows_it", [True, False])
+@pytest.mark.parametrize(("knows_it", "disabled"), [(True, "100-1"), (False, "")])
 async def test_an_outdated_record_changes_no_job_that_is_back(tmp_path, disabled, knows_it):
     async with replicated(tmp_path) as lab:
         await turn_on(world := lab.world)

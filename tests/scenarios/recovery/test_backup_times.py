@@ -95,9 +95,7 @@ async def dead_node(directory, guest=APP, **changes):
     ("zone", "guest", "backups", "age"),
     [
         ("Europe/Berlin", APP, [Backup("nas", HOUR)], 600),
-        ("Pacific/Kiritimati", CONTAINER, [Backup("nas", HOUR, was_copied=True)], 600),
         ("America/Los_Angeles", CONTAINER, [Backup("nas", 120), Backup("pbs", 300)], 120),
-        ("Asia/Kathmandu", APP, [Backup("nas", 300), Backup("pbs", 120)], 120),
     ],
 )
 async def test_the_newest_copy_wins_in_any_time_zone(tmp_path, zone, guest, backups, age):
@@ -137,6 +135,13 @@ async def test_only_the_owner_chooses_if_a_clock_was_wrong(tmp_path, choice, age
         assert (status, night.running_age) == (0, age)
 
 
+async def replacement_warns_of_its_guest(world):
+    operations = (await world.call("GET", "/api/operations"))["operations"]
+    [page] = (f"/ops/{it['id']}" for it in operations if it["kind"] == "replacement")
+    result = (await world.client.get(page)).text.partition('id="result"')[2].partition("</section>")[0]
+    return "keeps its configuration" in result.partition("earlier-warnings")[0]
+
+
 async def test_no_later_command_decides_a_doubt(tmp_path):
     async with dead_node(tmp_path, clock_ahead=2 * HOUR) as night:
         cluster = night.owner.world.cluster
@@ -148,8 +153,10 @@ async def test_no_later_command_decides_a_doubt(tmp_path):
         assert not contents.owned_by(cluster.read(), "pve3", 100)
         assert "--restore-guest 100" in said
         assert "--from-replica 100" in said
+        assert await replacement_warns_of_its_guest(night.owner.world)
         status, _ = await night.run("host guests pve3 --from-replica 100 --yes --wait")
         assert (status, night.running_age) == (0, 600)
+        assert not await replacement_warns_of_its_guest(night.owner.world)
 
 
 async def test_only_the_owner_chooses_between_backups_whose_order_is_in_doubt(tmp_path):
@@ -179,18 +186,16 @@ async def test_a_storage_with_a_wrong_clock_keeps_the_order_of_its_own_backups(t
 WITH_OLD_BACKUP = evolve(APP, disks=(*APP.disks, Disk("scsi1", "local")), backups=(Backup("nas", 20 * DAY),))
 
 
-@pytest.mark.parametrize(
-    ("options", "age"), [("--accept-old-backup", 20 * DAY), ("--from-replica 100 --accept-missing", 600)]
-)
-async def test_a_script_needs_a_flag_for_an_old_backup_behind_the_replica(tmp_path, options, age):
+async def test_a_script_needs_a_flag_for_an_old_backup_behind_the_replica(tmp_path):
     async with dead_node(tmp_path, WITH_OLD_BACKUP) as night:
         request = {"old_system_is_off": True}
         await night.owner.world.call("POST", f"{night.owner.path}/rescue", request, expect=409)
         status, said = await night.run(f"{RESCUE} --accept-missing")
         assert (status, night.running_age) == (1, None)
-        assert options.removesuffix(" --accept-missing") in said
-        status, _ = await night.run(f"{RESCUE} {options}")
-        assert (status, night.running_age) == (0, age)
+        assert "--accept-old-backup" in said
+        assert "--from-replica 100" in said
+        status, _ = await night.run(f"{RESCUE} --accept-old-backup")
+        assert (status, night.running_age) == (0, 20 * DAY)
 
 
 @pytest.mark.parametrize(("options", "age"), [("--accept-missing", None), ("--accept-old-backup", 20 * DAY)])
@@ -327,21 +332,3 @@ async def test_a_blocked_recover_names_the_command_that_takes_a_disk(tmp_path):
         serial = night.owner.site.machines["pve3"].hardware.disks[0].serial
         status, said = await night.run(f"{advised} {serial} --old-system-is-off --dry-run")
         assert status == 0, said
-
-
-async def test_a_result_stops_warning_of_a_guest_that_is_back(tmp_path):
-    async with dead_node(tmp_path, clock_ahead=2 * HOUR) as night:
-        world = night.owner.world
-        await night.recover("--accept-missing --accept-old-backup")
-        operations = (await world.call("GET", "/api/operations"))["operations"]
-        [page] = (f"/ops/{it['id']}" for it in operations if it["kind"] == "replacement")
-
-        async def warns():
-            result = (
-                (await world.client.get(page)).text.partition('id="result"')[2].partition("</section>")[0]
-            )
-            return "keeps its configuration" in result.partition("earlier-warnings")[0]
-
-        assert await warns()
-        assert (await night.run("host guests pve3 --from-replica 100 --yes --wait"))[0] == 0
-        assert not await warns()

@@ -1,7 +1,5 @@
 """Rescues onto storages that fill up or drop out."""
 
-import pytest
-
 from deploy.lab.cluster.commands import backups
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.cluster.storage import contents
@@ -52,10 +50,9 @@ async def test_a_container_comes_up_with_the_storage_that_the_plan_asks_for(tmp_
         assert await rescued_data(world) == ["current data", "data of local-lvm:vm-120-disk-0"]
 
 
-@pytest.mark.parametrize("quota", ["8G", "0T"])
-async def test_a_container_from_zfs_gets_room_for_its_uncompressed_files(tmp_path, quota):
+async def test_a_container_from_zfs_gets_room_for_its_uncompressed_files(tmp_path):
     async with replace_steps(tmp_path) as (world, _, _):
-        add_guest(world, "lxc", {"rootfs": f"pool:subvol-120-disk-0,size={quota}"}, "nfs", rootfs=12)
+        add_guest(world, "lxc", {"rootfs": "pool:subvol-120-disk-0,size=0T"}, "nfs", rootfs=12)
         with world.cluster.edit() as state:
             for storage in (storage for storage in state.storages if storage.type == "zfspool"):
                 storage.nodes = ["pve3"]

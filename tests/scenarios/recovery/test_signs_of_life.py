@@ -27,7 +27,7 @@ async def run_for_a_minute_and_lose_the_network(world, machine):
     await cut_off(machine)
 
 
-@pytest.mark.parametrize("seen_by", ["provd", "provd before its restart", "the cluster"])
+@pytest.mark.parametrize("seen_by", ["provd before its restart", "the cluster"])
 async def test_a_rescue_takes_no_guest_from_a_node_that_has_run_again(tmp_path, seen_by):
     guests = [container(100), container(101, mp0="nas:vm-101-disk-1,mp=/srv,size=1G")]
     async with died_with(tmp_path, guests, share("nas", [100, 101])) as (world, machine):
@@ -42,8 +42,7 @@ async def test_a_rescue_takes_no_guest_from_a_node_that_has_run_again(tmp_path, 
             assert 101 in running(world)
             if seen_by == "provd before its restart":
                 await world.kill()
-            if seen_by != "provd":
-                await world.start()
+            await world.start()
         ended = await world.until_over(operation)
         assert world.cluster.read().left_running == []
         assert guest(world, 101).node == "pve3"

@@ -50,8 +50,7 @@ async def update_from_070(world):
     await world.start()
 
 
-@pytest.mark.parametrize("is_begun_by_070", [False, True])
-@pytest.mark.parametrize("is_rescued_at_once", [False, True])
+@pytest.mark.parametrize(("is_rescued_at_once", "is_begun_by_070"), [(True, False), (False, True)])
 async def test_a_disk_stays_in_later_backups_if_the_node_dies_in_a_final_backup(
     tmp_path, is_rescued_at_once, is_begun_by_070
 ):

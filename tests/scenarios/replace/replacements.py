@@ -21,9 +21,9 @@ DISKS = {"scsi0": "local-lvm:vm-102-disk-0", "scsi1": "local-lvm:vm-102-disk-1"}
 
 
 @asynccontextmanager
-async def held_replacement(directory, *, nodes=2, **request):
+async def held_replacement(directory, **request):
     """The last node has died, and its replacement is about to take its last look."""
-    async with cluster_with(directory / "lab", nodes + 1, nodes=nodes) as (world, [machine], [host]):
+    async with cluster_with(directory / "lab", 3, nodes=2) as (world, [machine], [host]):
         path = f"/api/hosts/{host['id']}"
         with world.cluster.edit() as state:
             state.storages += [

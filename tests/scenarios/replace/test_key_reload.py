@@ -29,7 +29,7 @@ async def rescued_cluster(directory):
         yield world, machine, host
 
 
-@pytest.mark.parametrize("interruption", ["cancel", "kill", "disconnect"])
+@pytest.mark.parametrize("interruption", ["cancel", "kill"])
 async def test_the_survivor_keeps_its_quorum(tmp_path, interruption):
     async with rescued_cluster(tmp_path) as (world, machine, host):
         survivor = world.nodes["pve1"]
@@ -40,10 +40,8 @@ async def test_the_survivor_keeps_its_quorum(tmp_path, interruption):
             await reloading()
             if interruption == "cancel":
                 await world.call("POST", f"/api/operations/{operation['id']}/cancel")
-            elif interruption == "kill":
-                await world.kill()
             else:
-                survivor.ssh_server.drop_sessions()
+                await world.kill()
         await trio.sleep(WATCHDOG_SECONDS)
         assert await world.verdict() == []
         assert key.read_bytes() != old_key

@@ -118,6 +118,13 @@ async def test_the_other_nodes_are_replaced_as_usual_afterwards(tmp_path):
         assert refused["outcome"] == "failed"
         assert "still answer: pve2" in refused["detail"]
 
+        # If pve2 fails again now, the older configuration of pve3 needs consent.
+        await world.call("POST", f"{paths[0]}/snapshots")
+        await world.power_off(machines[0])
+        older = await world.call("POST", f"{paths[1]}/replace", WORD, expect=409)
+        assert "replace pve2 first" in older["detail"]
+        await world.power_on_node(machines[0])
+
         await world.call("POST", "/api/cluster")
         attention = (await world.call("GET", "/api/health"))["attention"]
         assert {"provd host recover pve3", "provd host guests pve2"} <= {
@@ -131,21 +138,6 @@ async def test_the_other_nodes_are_replaced_as_usual_afterwards(tmp_path):
         state = world.cluster.read()
         assert {name: node.nodeid for name, node in state.nodes.items() if node.online} == ids
         assert [guest.vmid for guest in state.guests if guest.lost] == [102]
-
-
-async def test_an_older_configuration_needs_consent(tmp_path):
-    async with cluster_of(tmp_path, 2, 3) as (world, machines, hosts):
-        paths = [f"/api/hosts/{host['id']}" for host in hosts]
-        for path in paths:
-            await world.call("POST", f"{path}/snapshots")
-        for machine in machines:
-            await destroy(world, machine)
-        first = await world.call("POST", f"{paths[0]}/replace", WORD, expect=202)
-        await install(world, hosts[0], machines[0], first)
-        await world.call("POST", f"{paths[0]}/snapshots")
-        await destroy(world, machines[0])
-        refused = await world.call("POST", f"{paths[1]}/replace", WORD, expect=409)
-        assert "replace pve2 first" in refused["detail"]
 
 
 async def test_a_node_that_answers_keeps_the_configuration_from_being_written(tmp_path):

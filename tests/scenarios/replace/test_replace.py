@@ -1,6 +1,8 @@
 """A dead node comes back as itself, and its old system stays out."""
 
 import json
+import sqlite3
+from contextlib import closing
 
 from attrs import evolve
 
@@ -13,6 +15,7 @@ from scenarios.cluster.handmade_nodes import changed, handmade
 from scenarios.replace.replacements import NICS, blockers
 from support.daemon.command import provd
 from support.daemon.world import open_world
+from support.timeouts import TIMEOUT
 
 BACKUP = "nas:backup/vzdump-qemu-102-2026_01_01-03_00_00.vma.zst"
 
@@ -165,7 +168,13 @@ async def test_one_of_two_nodes_gets_a_new_disk_and_keeps_its_pool(tmp_path):
         assert data_disks.is_in_use(machine, "sda") is True
 
 
+def pin_host_keys(world, name, keys):
+    with closing(sqlite3.connect(world.database, timeout=TIMEOUT)) as db, db:
+        db.execute("UPDATE cluster_members SET ssh_host_keys = ? WHERE name = ?", (keys, name))
+
+
 async def test_a_node_that_was_offline_gets_the_new_key_in_a_repair(tmp_path):
+    """But not while provd does not know its SSH host key."""
     async with open_world(tmp_path, nodes=4, trusted=True) as world:
         await world.start()
         machine = world.node_machine(5)
@@ -188,8 +197,17 @@ async def test_a_node_that_was_offline_gets_the_new_key_in_a_repair(tmp_path):
         left = (await world.call("GET", f"{path}/leftovers"))["leftovers"]
         assert "pve4" in {step["step"]: step["message"] for step in left}["share_key"]
 
+        [(host_keys,)] = world.rows("SELECT ssh_host_keys FROM cluster_members WHERE name = 'pve4'")
+        pin_host_keys(world, "pve4", "[]")
+        key = world.nodes["pve4"].root / "etc/corosync/authkey"
+        before = key.read_bytes()
         await world.node_up("pve4")
+        over = await world.until_over(await world.call("POST", f"{path}/repair", expect=202))
+        assert "does not know its SSH host key" in " ".join(await world.messages(over))
+        assert key.read_bytes() == before
         assert not world.node_states()["pve4"]
+
+        pin_host_keys(world, "pve4", host_keys)
         over = await world.until_over(await world.call("POST", f"{path}/repair", expect=202))
         assert over["outcome"] == "done"
         assert all(world.node_states().values())

@@ -1,8 +1,5 @@
 """The guards of a replacement, each with a trouble that begins after its start."""
 
-import sqlite3
-from contextlib import closing
-
 import pytest
 
 from deploy.lab.cluster.storage import contents
@@ -10,7 +7,6 @@ from scenarios.ok_to_stop.held_gate import HOLDS, hold_last_looks
 from scenarios.ok_to_stop.held_gate import hold as hold
 from scenarios.replace.replacements import DISKS, held_replacement
 from support.daemon.world import patch_daemons
-from support.timeouts import TIMEOUT
 
 
 async def install(world, machine, host, operation):
@@ -92,19 +88,3 @@ async def test_a_guest_that_has_a_disk_again_keeps_it(tmp_path, release):
             "scsi0": f"data of {DISKS['scsi0']}",
             "scsi1": "newer",
         }
-
-
-async def test_a_node_with_an_unknown_host_key_gets_no_corosync_key(tmp_path, release):
-    async with held_replacement(tmp_path, nodes=4) as (world, machine, host, operation):
-        await world.node_down("pve4")
-        release()
-        assert "share_key" in await install(world, machine, host, operation)
-        with closing(sqlite3.connect(world.database, timeout=TIMEOUT)) as db, db:
-            db.execute("UPDATE cluster_members SET ssh_host_keys = '[]' WHERE name = 'pve4'")
-        key = world.nodes["pve4"].root / "etc/corosync/authkey"
-        before = key.read_bytes()
-        await world.node_up("pve4")
-        repair = await world.call("POST", f"/api/hosts/{host['id']}/repair", expect=202)
-        await world.until_over(repair)
-        assert "does not know its SSH host key" in " ".join(await world.messages(repair))
-        assert key.read_bytes() == before
