@@ -442,4 +442,7 @@ async def test_the_next_rebuild_forgets_that_the_old_system_was_enabled(tmp_path
         again = await world.rebuild({"id": 1}, force=NAME)
         await world.when(lambda: world.call("GET", HOST), lambda host: host["state"] == "pxe_ready")
         world.power_on(node.machine)
+        await world.reported(again, Event.DISKS_UNDECIDED)  # It has run since provd has read it.
+        answer = {"hostname": NAME, "disks": [node.machine.hardware.disks[0].serial]}
+        await world.call("POST", f"/api/operations/{again['id']}/system-disks", answer)
         await world.reported(again, Event("host.answer_sent"))
