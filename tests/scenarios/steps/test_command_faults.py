@@ -1,6 +1,6 @@
 """Each command that an operation sends to a node fails in turn, in each way, under the eyes of the judge.
 
-By default, the seed draws one command and one fault for most kinds of operation, and PROVD_SEED=N for each.
+By default, the seed draws one command and one fault for each kind of operation.
 PROVD_COMMANDS=1-200 runs all faults for the commands with these numbers, each as a test such as
 `rescue-hang-12`. A repeated command counts once per step.
 
@@ -36,8 +36,6 @@ SCENES = {
     "return_with_volumes": ReturnWithVolumes,
 }
 WITHOUT_COMMANDS = ("wipe", "inspection")
-NOTHING_NEW = ("addition", "decommission", "rebuild", "rehearsal", "rejoin", "replacement")
-"""The faults that the default seed draws for them reach no code beyond that of other scenarios."""
 NUMBERS = os.environ.get("PROVD_COMMANDS", "").replace("-", " ").split()
 """The first and the last number of the chosen commands."""
 DRAWN = "drawn"
@@ -179,7 +177,7 @@ def cases():
         if NUMBERS:
             numbers = range(int(NUMBERS[0]), int(NUMBERS[-1]) + 1)
             yield from ((kind, fault, number) for number in numbers for fault in FAULTS)
-        elif os.environ.get("PROVD_SEED") or kind not in NOTHING_NEW:
+        else:
             yield kind, Random(f"{kind} {SEED}").choice(FAULTS), DRAWN
     if not NUMBERS:
         yield "replacement", "after", 2  # In its lock-out, after the installation. A retry would skip that.
