@@ -70,10 +70,11 @@ def declare_file(host: Host, options: HostOptions) -> Host:
     data. They keep their file system, unless the file has one.
     """
     if host.declared.disks and not options.disks:
+        declared = settings_of(host.declared)
         kept = _SYSTEM if options.filesystem is None else ("disks",)
         host = evolve(
             host,
-            declared=evolve(host.declared, **dict.fromkeys(kept)),
+            declared=options_of({name: value for name, value in declared.items() if name not in kept}),
             learned=evolve(host.learned, **{name: getattr(host.options, name) for name in kept}),
         )
     changes = differences(host.declared, options)
