@@ -75,8 +75,9 @@ async def test_an_override_of_an_unreadable_cluster_names_the_last_known_guests(
         path = f"/api/hosts/{host['id']}"
         dialog = await world.client.post(f"{path}/rebuild?dry_run=true", headers={"X-Fragment": "form"})
         assert 'id="rebuild-give-up"' in dialog.text
+        assert not (await world.call("POST", f"{path}/rebuild?dry_run=true"))["overridable"]
         reports = [
-            await world.call("POST", f"{path}/rebuild?dry_run=true"),
+            await world.call("POST", f"{path}/rebuild?dry_run=true", {"drain": False}),
             await world.call("GET", f"{path}/wipe"),
         ]
         assert [[item["text"] for item in report["given_up"]] for report in reports] == [
@@ -84,10 +85,10 @@ async def test_an_override_of_an_unreadable_cluster_names_the_last_known_guests(
             ["VM 100 (db)"],
         ]
         assert "guests" in await blockers(
-            world, f"{path}/rebuild", {"force": "pve3", "force_only": ["cluster"]}
+            world, f"{path}/rebuild", {"drain": False, "force": "pve3", "force_only": ["cluster"]}
         )
-        for command in ("rebuild", "erase"):
-            question = await provd("host", command, "pve3", "--force", config=world.lab.configuration)
+        for command in (["rebuild", "--no-migrate-guests"], ["erase"]):
+            question = await provd("host", *command, "pve3", "--force", config=world.lab.configuration)
             assert "discards the guests VM 100 (db)" in question.err
 
 

@@ -118,7 +118,7 @@ async def test_a_disabled_node_that_runs_again_without_its_mark_is_not_rebooted(
 async def test_a_failed_login_does_not_leave_an_enabled_node_armed(tmp_path, monkeypatch):
     patch_daemons(monkeypatch, stop_and_miss_login, STOP_VOTING, tmp_path)
     async with node_of(tmp_path, 3) as node:
-        rebuild = await node.world.rebuild({"id": 1}, force=NAME)
+        rebuild = await node.world.rebuild({"id": 1}, drain=False, force=NAME)
         await until((tmp_path / "reached").exists)
         await node.world.kill()
         await node.type_at_console(ENABLE)
