@@ -186,7 +186,12 @@ class World:
         if simulation := SIMULATOR.get():
             assert not environ, "a new program needs the mark `real`"
             self.daemon = SimulatedDaemon(
-                simulation, self.lab.configuration, log=self.log, environ=settings, before=before
+                simulation,
+                self.lab.configuration,
+                log=self.log,
+                environ=settings,
+                before=before,
+                beside_store=self.reading,  # The judge reads after each command.
             )
             await self.daemon.wait_started()
             if self._is_serving():

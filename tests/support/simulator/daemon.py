@@ -17,8 +17,9 @@ from attrs import evolve
 from quart import Quart
 
 from package.web.shared_routes import SharedRoutes
-from provd import daemon
+from provd import daemon, wiring
 from provd.admin.settings.layers import load_settings
+from provd.store.database import open_store
 from provd.system import journal
 
 _CURRENT = ContextVar("daemon", default=None)
@@ -28,9 +29,11 @@ class SimulatedDaemon:
     """It has the part of `trio.Process` that tests use, and the daemon's `parts` while it serves.
 
     `before` gets a `MonkeyPatch` as `patch`, which is undone when the daemon has ended.
+    `beside_store` returns a context manager, which lasts while the daemon has its database open.
     """
 
-    def __init__(self, simulation, configuration, *, log, environ, before=None):
+    def __init__(self, simulation, configuration, *, log, environ, before=None, beside_store=nullcontext):
+        self.beside_store = beside_store
         self.returncode = self.parts = None
         self.is_killed = False
         self._scope = trio.CancelScope()
@@ -80,6 +83,7 @@ class SimulatedDaemon:
             patch.setenv("PATH", environ.get("PATH", os.environ["PATH"]))
             patch.setenv("SSL_CERT_FILE", environ.get("SSL_CERT_FILE", os.devnull))  # They are slow to load.
             patch.setattr(Quart, "url_map_class", SharedRoutes)
+            patch.setattr(wiring, "open_store", _open_store)
             if before is not None:
                 before(patch=patch)
             try:
@@ -116,6 +120,13 @@ class SimulatedDaemon:
             logging.root.addHandler(handler)
             stack.callback(logging.root.removeHandler, handler)
             yield
+
+
+@contextmanager
+def _open_store(path):
+    current = _CURRENT.get()
+    with open_store(path) as store, current.beside_store() if current else nullcontext():
+        yield store
 
 
 def _put_back(copy, directory):
