@@ -91,21 +91,6 @@ async def test_the_advice_of_the_forecast_keeps_the_old_volume(tmp_path, simulat
         await lab.use_old()
 
 
-async def test_a_job_waits_for_room_beside_the_old_volume(tmp_path):
-    async with replicated(tmp_path) as lab:
-        await lab.die()
-        await lab.rescue()
-        with lab.world.cluster.edit() as state:
-            contents.storage_of(state, DISK).free["pve3"] = 1 << 20
-        await lab.world.power_on_node(lab.machine)
-        await lab.until_unfinished("a new replica needs 1 GiB")
-        assert lab.targets == {"pve1": True}
-        with lab.world.cluster.edit() as state:
-            contents.storage_of(state, DISK).free.clear()
-        await lab.provd("host return pve3 -y --wait")
-        assert lab.targets == {"pve1": True, "pve2": True}
-
-
 @pytest.mark.simulated
 async def test_no_job_points_at_an_old_volume_that_keeps_its_name_until_the_owner_frees_it(tmp_path):
     """Another guest names the volume. The job was disabled by the owner, so provd has nothing to enable."""

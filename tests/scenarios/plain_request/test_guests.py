@@ -79,21 +79,25 @@ async def test_each_restart_needs_consent_and_keeps_the_snapshots_of_other_tools
         assert contents.find(world.cluster.read(), "pve3", POOL_VOLUME).foreign_snapshots
 
 
-@pytest.mark.parametrize("drain", [None, False], ids=["default", "turned off"])
-async def test_one_refusal_names_all_options(tmp_path, drain):
+async def test_one_refusal_names_all_options_also_if_migration_is_turned_off(tmp_path):
     async with cluster_with(tmp_path, 3, nodes=2) as (world, _, _):
-        if drain is False:
-            await world.call("PATCH", "/api/settings", {"settings": {"proxmox.drain": False}})
-            await world.stop()
-            await world.start()
         add_guests(world, ON_A_NAS, CONTAINER, LOCAL_ISO)
-        detail, fields = await refusal(world)
-        assert fields.pop("drain", None) is (True if drain is False else None)
-        assert fields == {"restart_guests": True, "back_up_guests": True}
-        assert "because it is a container" in detail
-        assert not re.search("force|resolve the other", detail)
 
-        await rebuild(world, **(await refusal(world))[1])
+        async def named_options():
+            detail, fields = await refusal(world)
+            assert "because it is a container" in detail
+            assert not re.search("force|resolve the other", detail)
+            return fields
+
+        options = await named_options()
+        assert options == {"restart_guests": True, "back_up_guests": True}
+        assert (await world.call("POST", f"{REBUILD}?dry_run=true", options))["verdict"] != "blocked"
+        await world.call("PATCH", "/api/settings", {"settings": {"proxmox.drain": False}})
+        await world.stop()
+        await world.start()
+        assert await named_options() == options | {"drain": True}
+
+        await rebuild(world, **options, drain=True)
 
 
 async def test_the_first_refusal_names_the_snapshots_that_a_backup_would_lose(tmp_path):

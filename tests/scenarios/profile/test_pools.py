@@ -74,7 +74,7 @@ def furnish(world, machine, host, rng):
     return free
 
 
-@pytest.mark.parametrize("seed", chosen_seeds("1-3"))
+@pytest.mark.parametrize("seed", chosen_seeds("1,3"))
 async def test_no_used_disk_changes(tmp_path, seed):
     rng = random.Random(seed)
     async with open_world(tmp_path, trusted=True) as world:

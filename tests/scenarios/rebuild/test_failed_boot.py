@@ -1,11 +1,11 @@
 """The boot of a rebuild stops at each stage, in each kind of cluster. The node and its guests come back.
 
-By default a seeded sample runs, with each stage and each cluster. PROVD_ALL_FAULTS=1 runs all.
+By default a seeded sample runs, with each path, each size and each ending. PROVD_ALL_FAULTS=1 runs all.
 In the lives, the owner also acts, and the power fails at the end. PROVD_HOMELABS chooses their seeds.
 """
 
 import os
-from itertools import cycle, product
+from itertools import chain, product
 from random import Random
 
 import pytest
@@ -23,20 +23,21 @@ from support.simulator.simulation import SEED
 
 pytestmark = pytest.mark.simulated
 
-CLUSTERS = list(product((1, 2, 3), ("ha", "plain")))
+OLD_SYSTEM_BOOTS = ("firmware", "offer")
+FAILS_BY_ITSELF = ("memory", "network")
+HANGS = tuple(stage for stage, faults in STAGES.items() if "hangs_in" in faults)
+PATHS = (OLD_SYSTEM_BOOTS, FAILS_BY_ITSELF, HANGS)
+"""The stages of one path differ in their diagnosis, which `test_diagnosis.py` has."""
+SIZES = (1, 2, 3)
 ENDINGS = ("cancelled", "timed_out", "killed")
 
 
 def cases():
-    stages = [stage for stage in STAGES if stage != ANSWERED]
     if os.environ.get("PROVD_ALL_FAULTS"):
-        chosen = product(stages, CLUSTERS, ENDINGS)
-    else:
-        random = Random(SEED)
-        chosen = zip(
-            stages, cycle(random.sample(CLUSTERS, 6)), cycle(random.sample(ENDINGS, 3)), strict=False
-        )
-    return [(stage, *cluster, ending) for stage, cluster, ending in chosen]
+        return list(product(chain(*PATHS), SIZES, ("ha", "plain"), ENDINGS))
+    random = Random(SEED)
+    columns = (map(random.choice, PATHS), SIZES, ("ha", "ha", "plain"), ENDINGS)
+    return list(zip(*(random.sample(list(column), 3) for column in columns), strict=True))
 
 
 @pytest.mark.parametrize(("stage", "size", "ha", "ending"), cases())
@@ -44,8 +45,8 @@ async def test_the_node_and_its_guests_come_back(tmp_path, stage, size, ha, endi
     async with node_of(tmp_path, size, ha=ha == "ha") as node:
         world = node.world
         operation = await node.rebuild(stage)
-        hangs = "hangs_in" in STAGES[stage]
-        fails_by_itself = stage in ("memory", "network")
+        hangs = stage in HANGS
+        fails_by_itself = stage in FAILS_BY_ITSELF
         await world.reported(operation, Event.CLUSTER_SERVICES_DISABLED if size > 1 else Event.HOST_RESTARTED)
         if ending == "killed":
             await world.restart_killed()

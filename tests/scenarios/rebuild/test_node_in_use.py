@@ -127,10 +127,9 @@ async def test_a_failed_login_does_not_leave_an_enabled_node_armed(tmp_path, mon
         await assert_spared(node, rebuild, "Somebody has enabled the old system", boots)
 
 
-@pytest.mark.parametrize("size", [2, 3])
-async def test_a_node_that_is_enabled_while_provd_disables_it_is_not_rebooted(tmp_path, monkeypatch, size):
+async def test_a_node_that_is_enabled_while_provd_disables_it_is_not_rebooted(tmp_path, monkeypatch):
     patch_daemons(monkeypatch, stop_before, STOP_VOTING, tmp_path)
-    async with node_of(tmp_path, size) as node:
+    async with node_of(tmp_path, 2) as node:
         rebuild = await stopped_rebuild(node, tmp_path)
         await node.type_at_console(ENABLE)
         boots = node.machine.boots

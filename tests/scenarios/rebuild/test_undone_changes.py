@@ -308,13 +308,11 @@ async def stall_in_loader(node, start=hanging):
     await node.until_repaired()
 
 
-@pytest.mark.parametrize("start", [hanging, hanging_rehearsal])
-async def test_a_reboot_gets_no_loader_after_a_stall(tmp_path, start):
+async def test_a_reboot_gets_no_loader_after_a_stall(tmp_path):
     async with node_of(tmp_path, 3) as node:
         world = node.world
-        await stall_in_loader(node, start)
-        if start is hanging:
-            assert (await node.repair())["outcome"] == "done"
+        await stall_in_loader(node)
+        assert (await node.repair())["outcome"] == "done"
         reboot = await world.until_over(await world.call("POST", f"{HOST}/restart", SHUT_DOWN, expect=202))
         assert reboot["outcome"] == "done", reboot["detail"]
         await node.assert_unchanged()

@@ -91,21 +91,15 @@ async def dead_node(directory, guest=APP, **changes):
         yield Night(owner, forecast["scenarios"][0])
 
 
-@pytest.mark.parametrize(
-    ("zone", "guest", "backups", "age"),
-    [
-        ("Europe/Berlin", APP, [Backup("nas", HOUR)], 600),
-        ("America/Los_Angeles", CONTAINER, [Backup("nas", 120), Backup("pbs", 300)], 120),
-    ],
-)
-async def test_the_newest_copy_wins_in_any_time_zone(tmp_path, zone, guest, backups, age):
-    async with dead_node(tmp_path, evolve(guest, backups=tuple(backups)), zones=(("pve3", zone),)) as night:
+async def test_a_newer_backup_wins_west_of_utc(tmp_path):
+    guest = evolve(CONTAINER, backups=(Backup("nas", 120), Backup("pbs", 300)))
+    async with dead_node(tmp_path, guest, zones=(("pve3", "America/Los_Angeles"),)) as night:
         status, said = await night.run(RESCUE)
-        assert (status, night.running_age) == (0, age)
-        assert int(re.search(r"(\d+) min old", said)[1]) in (age // 60, age // 60 + 1)
+        assert (status, night.running_age) == (0, 120)
+        assert re.search(r"(\d+) min old", said)[1] in ("2", "3")
 
 
-async def test_a_recovery_from_a_replica_ends_finished(tmp_path):
+async def test_a_newer_replica_wins_east_of_utc_and_its_recovery_ends_finished(tmp_path):
     async with dead_node(tmp_path, zones=(("pve3", "Europe/Berlin"),)) as night:
         status, said = await night.recover()
         assert (status, night.running_age) == (0, 600), said
