@@ -3,9 +3,11 @@
 from playwright.sync_api import expect
 
 from deploy.lab.cluster.state import Guest
+from scenarios.recovery.faulty_programs import faulty
 from support.browser.browser_errors import REMOVED
 from support.browser.homelab import open_homelab
 from support.browser.pages import choose, open_page, open_rebuild
+from support.daemon.world import patch_daemons
 
 
 def is_valid(dialog):
@@ -45,6 +47,29 @@ def test_the_rebuild_dialog_sends_what_it_shows(tmp_path, visit):
         assert (request["restore"], request["keep_root_password"]) == ("everything", True)
         assert "restart_guests" not in request  # No guest needs that box.
         page.wait_for_url("**/ops/*")
+
+
+def announce_reads_soon(patch):
+    patch.setattr("provd.proxmox.read_limit.ANNOUNCE_SECONDS", 0.5)
+
+
+def test_the_dialog_says_which_read_of_a_slow_node_it_waits_for(tmp_path, monkeypatch, visit):
+    patch_daemons(monkeypatch, announce_reads_soon)
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
+        lab.start()
+        machine = lab.world.node_machine(3)
+        host = lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
+        page = visit(lab)
+        open_page(page, f"/hosts/{host['id']}")
+        answers = tmp_path / "answers"
+
+        with faulty(machine.root, "lsblk", "*", f"until [ -e {answers} ]; do sleep 0.1; done"):
+            open_rebuild(page)
+            expect(page.locator("#verdict")).to_contain_text("Checking: waiting for pve3 to report")
+            expect(page.locator("#rebuild-go")).to_be_disabled()
+            answers.touch()
+            expect(page.locator("#rebuild-go")).to_be_enabled()
 
 
 def test_a_node_loses_nothing_by_default(tmp_path, visit, browser_errors):
