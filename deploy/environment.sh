@@ -3,6 +3,9 @@
 
 say() { printf '%s\n' "$*" >&2; }
 fail() { say "$0: $*"; exit 1; }
+checkout=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+# shellcheck source=deploy/python.sh
+. "$checkout/deploy/python.sh"
 
 # with_progress COMMAND... : run COMMAND, and print the elapsed time whenever it has been silent for five seconds.
 with_progress() {
@@ -97,43 +100,17 @@ FIRMWARE_LAB="$ISO_LAB
 qemu-system-aarch64 qemu-system-arm
 /usr/share/AAVMF/AAVMF_CODE.fd qemu-efi-aarch64
 /usr/share/doc/ipxe-qemu ipxe-qemu
-/usr/lib/ipxe/snponly.efi ipxe
 xorriso xorriso
 sshd openssh-server
-busybox busybox-static
-memtester memtester
-smartctl smartmontools
 mkfs.ext4 e2fsprogs
-openssl openssl
-nvme nvme-cli
 efibootmgr efibootmgr
 grub-mkimage grub-common"
-
-works() { "$1" -I -c 'import sys, ensurepip; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }
-
-# The first Python 3.11 or newer. As root, installs one if there is none. Debian's comes first: the service uses it, and
-# one that pyenv has compiled is a fifth slower.
-find_python() {
-    local candidate
-    for candidate in ${PYTHON:-} /usr/bin/python3 python3 python3.15 python3.14 python3.13 python3.12 python3.11; do
-        works "$candidate" && { command -v "$candidate"; return; }
-    done
-    apt_install python3 python3-venv && works /usr/bin/python3 && { echo /usr/bin/python3; return; }
-    fail "Python 3.11 or newer with the module venv is required. Run: apt install python3 python3-venv"
-}
-
-# find_uv PYTHON : the path of uv, which is installed if necessary. It is much faster than pip.
-find_uv() {
-    command -v uv && return
-    make_venv "$1" .venv-uv <(sed -n '/^uv==/,/[^\\]$/p' tests/requirements.lock)
-    echo "$PWD/.venv-uv/bin/uv"
-}
 
 # make_venv PYTHON DIRECTORY LOCK [UV] : create a virtual environment with the packages in LOCK, by pip or UV.
 make_venv() {
     local python=$1 directory=$2 uv=${4:-} lock stamp install
     lock=$(cat "$3")
-    stamp="$("$python" -V) $(sha256sum <<<"$lock")"
+    stamp="$python $("$python" -V) $(sha256sum <<<"$lock")"
     [ "$(cat "$directory/.lock" 2>/dev/null)" = "$stamp" ] && return
     say "creating $directory with $("$python" -V)"
     [ -w "$(dirname "$directory")" ] && rm -rf "$directory" \

@@ -13,6 +13,7 @@ Installs or updates provd on a Debian host. Run it as root. It changes no config
   curl -fsSL .../deploy/install.sh | sudo sh -s -- [OPTION] URL    from the git repository at URL
 
 Without an option, it starts provd and prints a sign-in link; or updates it, and restarts it if it runs.
+It fetches Python 3.15 into /opt/provd, unless this machine has one. PYTHON names one to use.
 
   --rollback    return to the version before the last update
   --remove      remove provd, but not its configuration, database and images
@@ -37,14 +38,12 @@ while [ $# -gt 0 ]; do
     shift
 done
 
-# Always with -I: do not import modules from the current directory or PYTHONPATH.
-python=${PYTHON:-/usr/bin/python3}
+case $root in '' | /*) ;; *) root=$PWD/$root ;; esac
 home=$root/opt/provd
 umask 022
 
-die() { echo "install.sh: $*" >&2; exit 1; }
-say() { echo "install.sh: $*"; }
-has_venv() { "$python" -I -c 'import venv, ensurepip' 2>/dev/null; }
+fail() { echo "install.sh: $*" >&2; exit 1; }
+say() { echo "install.sh: $*" >&2; }
 is_checkout() { [ -f "$1/deploy/install.sh" ] && [ -f "$1/provd/__init__.py" ]; }
 
 # apt_install PACKAGE : only for an installation on this machine. The caller checks the result.
@@ -59,7 +58,7 @@ apt_install() {
 confirm_purge() {
     printf "This deletes provd's configuration, database and images. Continue? [y/N] " >&2
     read -r answer || answer=
-    case $answer in [yY] | [yY][eE][sS]) ;; *) die "nothing was removed" ;; esac
+    case $answer in [yY] | [yY][eE][sS]) ;; *) fail "nothing was removed" ;; esac
 }
 
 # In a pipe, $0 is the name of the shell, and leads to no checkout.
@@ -68,13 +67,13 @@ here=''
 if [ -z "$repository" ] && { [ -z "$here" ] || ! is_checkout "$here"; }; then
     advice='curl -fsSL .../deploy/install.sh | sudo sh -s -- URL'
     [ "$action" = install ] || advice="sudo provd setup --$action"
-    die "outside a checkout, this script needs the address of provd's git repository. Nothing was changed. Run: $advice"
+    fail "outside a checkout, this script needs the address of provd's git repository. Nothing was changed. Run: $advice"
 fi
 # Not uname: the 32-bit Raspberry Pi OS often has a 64-bit kernel.
 if [ "$action" = install ] && [ "$(getconf LONG_BIT)" = 32 ]; then
-    die "this system is 32-bit, but provd needs a 64-bit one. Install Debian or Raspberry Pi OS for amd64 or arm64"
+    fail "this system is 32-bit, but provd needs a 64-bit one. Install Debian or Raspberry Pi OS for amd64 or arm64"
 fi
-[ -n "$root" ] || [ "$(id -u)" -eq 0 ] || die "run it as root, or with --root DIR"
+[ -n "$root" ] || [ "$(id -u)" -eq 0 ] || fail "run it as root, or with --root DIR"
 if [ "$action" = purge ]; then
     if [ -t 0 ]; then
         confirm_purge
@@ -87,16 +86,16 @@ fi
 
 if [ -n "$repository" ]; then
     command -v git >/dev/null || apt_install git
-    command -v git >/dev/null || die "git is missing. Run: apt install git"
+    command -v git >/dev/null || fail "git is missing. Run: apt install git"
     clone=$(mktemp -d)
     trap 'rm -rf "$clone"' EXIT
     trap 'exit 1' HUP INT TERM
     # No message repeats the address, which can contain a token.
     say "downloading provd"
     git clone --quiet --depth 1 -- "$repository" "$clone" ||
-        die "cannot clone the repository. Check its address. If it is private, clone it yourself," \
+        fail "cannot clone the repository. Check its address. If it is private, clone it yourself," \
             "and run its deploy/install.sh as root"
-    is_checkout "$clone" || die "the default branch of this repository does not contain provd. Check the address"
+    is_checkout "$clone" || fail "the default branch of this repository does not contain provd. Check the address"
     [ "$action" = install ] || set -- "--$action"
     [ $deps = yes ] || set -- "$@" --no-deps
     [ -z "$root" ] || set -- "$@" --root "$root"
@@ -106,33 +105,51 @@ fi
 
 # --- Python -----------------------------------------------------------------------------------------
 
-[ -n "${PYTHON-}" ] || has_venv || apt_install python3-venv
-"$python" -I -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null ||
-    die "$python is missing or older than 3.11. Set PYTHON to another one"
-if [ "$action" != install ]; then
-    exec "$python" -IB -c 'import sys; sys.path.insert(0, sys.argv[1]); from provd.setup.__main__ import main
-main(*sys.argv[2:])' "$here" "$action" "$root" $deps
-fi
-has_venv || die "the Python module venv is missing. Run: apt install python3-venv"
+# Always with -I: do not import modules from the current directory or PYTHONPATH.
+setup() { "$python" -IB -c "import sys; sys.path.insert(0, sys.argv.pop(1)); $1" "$here" "$action" "$root" $deps; }
 
-# --- the libraries ----------------------------------------------------------------------------------
+if [ "$action" != install ]; then
+    # Any Python will do, so that a rollback or a removal needs no download.
+    for python in /usr/bin/python3 "$home/current/venv/bin/python" "${PYTHON:-python3}"; do
+        ! setup 'import provd.setup.__main__' 2>/dev/null || break
+    done
+    setup 'from provd.setup.__main__ import main; main(*sys.argv[1:])'
+    exit
+fi
+
+checkout=$here
+# shellcheck source=deploy/python.sh
+. "$here/deploy/python.sh"
+
+can_service_run() {
+    python=$1
+    [ -n "$root" ] || setup 'import pathlib, provd.setup.versions as versions
+sys.exit(not versions.can_service_read(pathlib.Path(sys.base_prefix).resolve()))'
+}
 
 new=$home/$(($(readlink "$home/current" || echo 0) + 1))
 rm -rf "$new"
 mkdir -p "$new"
-# Start with a copy of the active libraries, unless the Python version has changed, as after a distribution upgrade,
-# or they are from pip and contain another provd.
-version='import sys; print(*sys.version_info[:2], sep=".")'
-if [ -d "$home/current/lib" ] &&
-    [ "$("$home/current/venv/bin/python" -I -c "$version" 2>/dev/null)" = "$("$python" -I -c "$version")" ]; then
-    cp -a --reflink=auto "$home/current/venv" "$new/venv"
-else
-    say "creating $new/venv"
-    if [ $deps = no ]; then pip=--without-pip; else pip=; fi
-    "$python" -I -m venv $pip "$new/venv"
-fi
-if [ $deps = yes ] && ! cmp -s "$here/requirements.lock" "$new/venv/requirements.lock"; then
+trap 'rm -rf "$new"; rmdir --ignore-fail-on-non-empty "$home"' EXIT
+trap 'exit 1' HUP INT TERM
+[ ! -d "$home/current/python" ] || cp -al "$home/current/python" "$new"
+python=$(find_python "$new/python" can_service_run)
+case $python in
+    # Compile now, because the service cannot write to /opt. Some of Python's own tests do not compile.
+    "$new"/*) "$python" -I -m compileall -qq -j 0 -x '/(test|idlelib|site-packages)/' "$new/python/lib" || true ;;
+    *) rm -rf "$new/python" ;;
+esac
+
+# --- the libraries ----------------------------------------------------------------------------------
+
+say "creating $new/venv"
+"$python" -I -m venv --without-pip "$new/venv"
+if [ -d "$home/current/venv/lib/python$python_version" ] &&
+    cmp -s "$here/requirements.lock" "$home/current/venv/requirements.lock"; then
+    cp -a --reflink=auto "$home/current/venv/lib" "$home/current/venv/requirements.lock" "$new/venv"
+elif [ $deps = yes ]; then
     say "installing the locked libraries"
+    "$new/venv/bin/python" -I -m ensurepip >/dev/null
     "$new/venv/bin/python" -I -m pip install --quiet --disable-pip-version-check --no-deps \
         --only-binary :all: --require-hashes -r "$here/requirements.lock"
     cp "$here/requirements.lock" "$new/venv"
@@ -152,5 +169,6 @@ chmod -R u=rwX,go=rX "$new/lib"
 site=$("$new/venv/bin/python" -I -c 'import sysconfig; print(sysconfig.get_path("purelib"))')
 echo ../../../../lib > "$site/provd.pth"
 
+trap - EXIT
 exec "$new/venv/bin/python" -I -m provd.setup install "$root" $deps
 }

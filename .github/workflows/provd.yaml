@@ -67,6 +67,8 @@ jobs:
     steps:
       - run: apt-get update && apt-get install --yes git nodejs && git config --system safe.directory '*'
       - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0  # The upgrade's test installs the last release.
       - run: deploy/test --soak ${{ matrix.part }}
 
   # Nothing waits for this job, because a new ISO or Proxmox's server can make it fail.

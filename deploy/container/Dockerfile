@@ -3,8 +3,7 @@
 FROM debian:13-slim AS package
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates python3-venv
 WORKDIR /source
-COPY README.md requirements.lock ./
-COPY tests/requirements.lock tests/
+COPY README.md requirements.lock .python-version ./
 COPY deploy deploy
 COPY systemd systemd
 COPY static static
@@ -23,7 +22,7 @@ ARG FENCE_AGENTS="fence-agents-apc fence-agents-apc-snmp fence-agents-cdu fence-
 # Docker gives capabilities to root only. So Python has the one for UDP ports 67 and 69 in its file.
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends /package/*.deb curl libcap2-bin $FENCE_AGENTS \
-    && setcap cap_net_bind_service=ep "$(readlink -f /usr/bin/python3)" \
+    && setcap cap_net_bind_service=ep /usr/lib/provd/python/bin/python3 \
     && rm -rf /package /var/lib/apt/lists/*
 USER provd
 VOLUME /var/lib/provd

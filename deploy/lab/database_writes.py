@@ -2,18 +2,15 @@
 
 from collections.abc import Awaitable, Callable
 from pathlib import Path
-from typing import TypeVar
 
 import trio
-
-T = TypeVar("T")
 
 # Seconds until the next look without a write: two writes can have the same time, and not all is stored.
 FIRST_TIME_LIMIT = 0.5
 LONGEST_TIME_LIMIT = 2.0
 
 
-async def when(
+async def when[T](
     state_dir: Path, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], *, pause: float = 0.03
 ) -> T:
     """The first result of `look` that is `right`. It is called again when provd has written to its

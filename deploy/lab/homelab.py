@@ -105,7 +105,7 @@ class Lab:
 
     @property
     def programs(self) -> Path:
-        """The directory of programs for provd's PATH."""
+        """The directory for provd's PROVD_LIVE_PROGRAMS."""
         return self.directory / "programs"
 
     @property
@@ -159,7 +159,7 @@ class Lab:
         ]
 
     @classmethod
-    def open(cls, directory: Path) -> "Lab":
+    def open(cls, directory: Path) -> Lab:
         """Raises FileNotFoundError if the directory has no lab."""
         saved = json.loads((directory / "lab.json").read_text())
         specs = tuple(LabMachine(**spec) for spec in saved["specs"])

@@ -14,8 +14,6 @@ KERNEL = "7.0.2-6-pve"
 INFO = "PRODUCT='pve'\nPRODUCTLONG='Proxmox VE'\nRELEASE='9.2'\nISORELEASE='1'\nISONAME='proxmox-ve'\n"
 ARM64_KERNEL = b"MZ".ljust(0x3C, b"\0") + struct.pack("<I4sH", 0x40, b"PE", 0xAA64)
 """The header of an EFI program."""
-PROGRAMS = ("blkid", "busybox", "hdparm", "memtester", "nvme", "smartctl")
-"""Debian's packages with them are often not installed."""
 
 
 def write_installer_iso(target: Path) -> None:
@@ -34,11 +32,9 @@ def installer_iso(release: str, *, arm64: bool = False) -> bytes:
 
 
 def write_programs(directory: Path) -> None:
-    directory.mkdir()
-    for name in PROGRAMS:
-        program = directory / name
-        program.write_text("#!/bin/sh\necho 'a placeholder for simulated machines' >&2\nexit 1\n")
-        program.chmod(0o755)
+    """Create a directory for PROVD_LIVE_PROGRAMS, with the one program that provd requires."""
+    (directory / "bin").mkdir(parents=True)
+    (directory / "bin/busybox").write_text("a placeholder for simulated machines\n")
 
 
 def _kernel() -> bytes:

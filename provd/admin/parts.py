@@ -51,7 +51,7 @@ class AdminParts:
         monitoring: MonitoringParts,
         settings: Settings,
         backup_files: ConfigBackupFiles,
-    ) -> "AdminParts":
+    ) -> AdminParts:
         """Create the objects for provd's own backups and checks.
 
         It also gives `AppState` the authority that stops an outdated or locked-out provd.

@@ -34,6 +34,7 @@ from provd.proxmox.credentials.files import credentials_dir
 from provd.proxmox.parts import ProxmoxParts
 from provd.store.images import Image
 from provd.store.parts import CoreParts
+from provd.system.unpacked import live_programs
 
 
 @frozen(kw_only=True, eq=False)
@@ -57,7 +58,7 @@ class BaremetalParts:
     @classmethod
     async def build(
         cls, core: CoreParts, proxmox: ProxmoxParts, engine: Engine, boot: NetworkBoot, image_jobs: ImageJobs
-    ) -> "BaremetalParts":
+    ) -> BaremetalParts:
         """Create the objects for PXE boot, power control and installers, and offer some to steps."""
         config = core.config
         app_state = core.app_state
@@ -75,7 +76,7 @@ class BaremetalParts:
             boot_choice=core.server_types.boot_choice,
         )
         downloads = Downloads(partial(boot_servers.report_download, app_state, boot_tracker.on_contact))
-        live_system = await trio.to_thread.run_sync(build_system)
+        live_system = await trio.to_thread.run_sync(build_system, live_programs(core.environ))
         tool_access = ToolAccess(config.server.image_url, image_jobs.library.tools, core.store, core.seal)
         loader_records = LoaderRecords(core.store)
         parts = cls(

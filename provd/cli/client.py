@@ -11,8 +11,9 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from difflib import get_close_matches
 from functools import cached_property, partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import Any, overload
 from urllib.parse import quote, urlencode
+lazy import subprocess
 
 import click
 
@@ -32,13 +33,11 @@ from provd.domain.text.wording import capitalized
 from provd.system.http.local_socket import SERVICE, socket_path
 from provd.system.installation import in_daemons_container, start_command
 from provd.system.small_files import LARGEST_CERTIFICATES, read_file
-
-if TYPE_CHECKING:
-    from provd.system.http.command_http import Response, SyncHttpClient
+lazy from provd.admin.settings.layers import load_file
+lazy from provd.system.http.command_http import Response, SyncHttpClient, TransportError
 
 Json = dict[str, Any]
 """The body of a request, or a file. Responses have the types in `views`."""
-View = TypeVar("View")
 
 STREAM_SECONDS = 30.0
 """The default read timeout of a stream. provd sends a heartbeat every 10 seconds."""
@@ -70,7 +69,7 @@ class Client:
         self._hostnames: list[str] = []
 
     @classmethod
-    def at(cls, url: str, token: str, certificate: str) -> "Client":
+    def at(cls, url: str, token: str, certificate: str) -> Client:
         """Return a client for the provd on another machine, without reading the saved login.
 
         `certificate` is in PEM, or empty if the system trusts the server's certificate.
@@ -119,8 +118,6 @@ class Client:
             # Without systemd, `provd serve` has its socket in the state directory.
             by_hand = socket_path(Path(os.environ.get("STATE_DIRECTORY") or DEFAULT_STATE), {})
             return by_hand if os.access(by_hand, os.F_OK) and not os.access(SERVICE, os.F_OK) else SERVICE
-        from provd.admin.settings.layers import load_file
-
         return socket_path(load_file(self.config_file, os.environ).paths.state_dir, os.environ)
 
     @property
@@ -156,13 +153,11 @@ class Client:
         return problem == 0
 
     @cached_property
-    def _http(self) -> "SyncHttpClient":
+    def _http(self) -> SyncHttpClient:
         """Return the HTTP client for the saved login or the local socket.
 
         Raises `Unreachable`, with advice, if the local daemon is not running.
         """
-        from provd.system.http.command_http import SyncHttpClient
-
         if self.login is not None:
             token = self.login["token"]
             headers = {"Authorization": f"Bearer {token}"} if token else {}
@@ -183,21 +178,21 @@ class Client:
     # --- requests ---
 
     @overload
-    def get(self, path: str, /, *, returns: type[View], **query: object) -> View: ...
+    def get[View](self, path: str, /, *, returns: type[View], **query: object) -> View: ...
     @overload
     def get(self, path: str, /, **query: object) -> object: ...
     def get(self, path: str, /, **query: Any) -> object:
         return self.request("GET", path, **query)
 
     @overload
-    def post(self, path: str, body: object = None, *, returns: type[View], **query: object) -> View: ...
+    def post[View](self, path: str, body: object = None, *, returns: type[View], **query: object) -> View: ...
     @overload
     def post(self, path: str, body: object = None, **query: object) -> object: ...
     def post(self, path: str, body: object = None, **query: Any) -> object:
         return self.request("POST", path, body, **query)
 
     @overload
-    def request(
+    def request[View](
         self, method: str, path: str, body: object = None, /, *, returns: type[View], **query: object
     ) -> View: ...
     @overload
@@ -231,7 +226,7 @@ class Client:
             yield waits[-1]["message"] if waits and newest is not None else ""
             newest = rows[-1]["id"] if rows else newest
 
-    def append(self, path: str, offset: int, data: bytes, *, returns: type[View]) -> View:
+    def append[View](self, path: str, offset: int, data: bytes, *, returns: type[View]) -> View:
         """Send the chunk of an upload that begins at `offset`, and return the new state of the upload."""
         headers = {"Content-Type": "application/offset+octet-stream", "Upload-Offset": str(offset)}
         with self._send("PATCH", path, body=data, headers=headers) as response:
@@ -240,18 +235,16 @@ class Client:
 
     def stream(
         self, path: str, seconds: float = STREAM_SECONDS, /, **query: object
-    ) -> "AbstractContextManager[Response]":
+    ) -> AbstractContextManager[Response]:
         """Open a GET request whose response is read as it arrives. `seconds` is the read timeout."""
         return self._send("GET", _target(path, query), seconds=seconds)
 
     @contextmanager
-    def _send(self, method: str, target: str, **details: Any) -> "Iterator[Response]":
+    def _send(self, method: str, target: str, **details: Any) -> Iterator[Response]:
         """Send a request and yield its response.
 
         Error statuses and connection failures raise command errors.
         """
-        from provd.system.http.command_http import TransportError
-
         try:
             with self._http.request(method, target, **details) as response:
                 if response.status >= 400:
@@ -291,12 +284,10 @@ class Client:
 
 def service_failure() -> str:
     """Return why the systemd service has failed, or an empty text if it was stopped or does not exist."""
-    import subprocess
-
     command = ["systemctl", "show", "--property=Result,ExecMainStatus,StatusText", "provd.service"]
     try:
         shown = subprocess.run(command, capture_output=True, text=True, timeout=5).stdout
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return ""
     properties = dict(line.partition("=")[::2] for line in shown.splitlines())
     if properties.get("Result", "success") == "success":

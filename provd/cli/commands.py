@@ -1,7 +1,6 @@
 """All commands. The man page and the completion are generated from these definitions.
 
-A command's module is imported when the command is used. It imports rich and the daemon's code only in the
-functions that need them.
+A command's module is imported when the command is used. It imports rich and the daemon's code lazily.
 """
 
 from collections.abc import Mapping, Sequence
@@ -10,6 +9,7 @@ from pathlib import Path
 from pkgutil import resolve_name
 
 import click
+lazy from click.shell_completion import get_completion_class
 
 from provd import __version__
 from provd.cli.client import Client
@@ -19,6 +19,8 @@ from provd.cli.tree.grouped_help import RootGroup, show_all_commands
 from provd.cli.tree.lazy import LazyCommands
 from provd.domain.errors import ConfigError, ProvdError, flatten_errors
 from provd.system.installation import in_docker
+lazy from provd.cli.man_page import render
+lazy from provd.cli.serve import serve as run_daemon
 
 SOURCES = {
     "status": "monitoring.status:status",
@@ -144,9 +146,9 @@ def use_config(context: click.Context, _option: click.Parameter, file: Path | No
 def serve(client: Client) -> None:
     """Run the daemon."""
     # Only after global options. Otherwise `main` runs it without importing this module.
-    from provd.cli.serve import serve
-
-    raise click.exceptions.Exit(serve(["--config", str(client.config_file)] if client.config_file else []))
+    raise click.exceptions.Exit(
+        run_daemon(["--config", str(client.config_file)] if client.config_file else [])
+    )
 
 
 @provd.command()
@@ -156,8 +158,6 @@ def completion(shell: str) -> None:
 
     For bash: provd completion bash > /usr/share/bash-completion/completions/provd
     """
-    from click.shell_completion import get_completion_class
-
     kind = get_completion_class(shell)
     assert kind is not None
     click.echo(kind(provd, {}, "provd", "_PROVD_COMPLETE").source())
@@ -166,8 +166,6 @@ def completion(shell: str) -> None:
 @provd.command("man-page")
 def man_page() -> None:
     """Print the manual page."""
-    from provd.cli.man_page import render
-
     click.echo(render(provd), nl=False)
 
 

@@ -3,7 +3,7 @@
 import re
 import shutil
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Literal, TypeAlias, cast
+from typing import Literal, cast
 
 import click
 
@@ -13,7 +13,7 @@ from provd.cli.provisioning.restore_preview import print_restore_preview
 from provd.cli.words import guest_labels
 from provd.domain.text.wording import counted
 
-DryRun: TypeAlias = (
+type DryRun = (
     views.InstallCheckView
     | views.JoinView
     | views.MemberCheckView

@@ -9,7 +9,7 @@ from itertools import chain
 import click
 
 from provd.cli import views
-from provd.cli.client import Client, View
+from provd.cli.client import Client
 from provd.cli.errors import Failed, NotAccepted, TimedOut, Unfinished, Unreachable
 from provd.cli.timeout import seconds_left, stopped_waiting
 from provd.cli.words import title_of
@@ -112,7 +112,7 @@ def wait_lines(operation: views.OperationView) -> list[str]:
     return [f"{first} {wait['message']}", *([f"To answer: {wait['command']}"] if wait["command"] else [])]
 
 
-def reconnecting(client: Client, path: str, *, returns: type[View]) -> View:
+def reconnecting[View](client: Client, path: str, *, returns: type[View]) -> View:
     """Return the response to a GET request, for which it waits as `Follower` does if provd is restarting."""
     start = time.monotonic()
     while True:

@@ -6,18 +6,20 @@ import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
+from provd.system.installation import trust_system_authorities
+lazy from provd.cli.commands import run
+lazy from provd.cli.serve import serve
+
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command line, by default that of `sys.argv`, and return the exit code."""
     words = list(sys.argv[1:] if arguments is None else arguments)
+    trust_system_authorities()
     if words[:1] == ["serve"]:
         # The daemon does not need the modules of the other commands, which would take memory.
         with _loading_modules():
-            from provd.cli.serve import serve
-
-        return serve(words[1:])
-    from provd.cli.commands import run
-
+            run_daemon = serve
+        return run_daemon(words[1:])
     return run(words)
 
 

@@ -25,6 +25,7 @@ from provd.cli.provisioning.selftest import print_result
 from provd.cli.timeout import or_has_timeout, timeout_option
 from provd.cli.updates.history import print_update_result
 from provd.cli.words import guest_progress, kind_of, title_of
+lazy from provd.cli.wait import wait
 
 operations_argument = click.argument("operations", nargs=-1, required=True, metavar="OPERATION...")
 
@@ -245,8 +246,6 @@ def finish(
     """
     title = title_of(started)
     if waits:
-        from provd.cli.wait import wait
-
         started = wait(client, started, output)
     if output == "json" and not has_own_json:
         print_json(started)

@@ -7,7 +7,7 @@ import sys
 import textwrap
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
-from typing import IO, Any, TypeVar
+from typing import IO, Any
 
 import click
 from click.shell_completion import CompletionItem
@@ -21,8 +21,6 @@ from provd.domain.text.labels import check_words
 from provd.domain.text.wording import duration
 from provd.system import clock
 from provd.system.small_files import LARGEST_CREDENTIAL, decode_text
-
-Command = TypeVar("Command", bound=Callable[..., Any])
 
 COMMAND_OF_FLAG = "provd.command_of_flag"
 """The key in click's `meta` for the flags that advice can name, but that only another command has."""
@@ -75,7 +73,7 @@ guests_option = click.option(
 host_argument = click.argument("host", shell_complete=complete_host)
 
 
-def wait_option(command: Command) -> Command:
+def wait_option[Command: Callable[..., Any]](command: Command) -> Command:
     """Add `--wait` and its `--timeout`."""
     wait = click.option(
         "--wait", "waits", is_flag=True, callback=or_has_timeout, help="Show the progress until it is done."
@@ -83,12 +81,12 @@ def wait_option(command: Command) -> Command:
     return wait(timeout_option(command))
 
 
-def operation_options(command: Command) -> Command:
+def operation_options[Command: Callable[..., Any]](command: Command) -> Command:
     """Add `--dry-run`, `--wait`, `--timeout` and `--yes`, for a command that starts an operation."""
     return dry_run_option(wait_option(yes_option(command)))
 
 
-def password_file_option(what: str) -> Callable[[Command], Command]:
+def password_file_option[Command: Callable[..., Any]](what: str) -> Callable[[Command], Command]:
     """Return a decorator for `--password-file`, which passes the file's first line as `password`.
 
     `what` begins the help text.

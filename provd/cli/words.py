@@ -8,6 +8,7 @@ import click
 from provd.cli import views
 from provd.cli.output import age
 from provd.domain.text.labels import state_words
+lazy from provd.domain.operations import kind_words  # Most commands start faster without it.
 
 STATE_COLOURS = {"ready": "green", "failed": "red", "registered": None}
 
@@ -57,8 +58,6 @@ def attention_word(host: views.HostView) -> str:
 
 def kind_of(operation: views.BuildView | views.OperationView | views.RenewalView) -> str:
     """Return the kind of an operation as people read it, such as `rebuild`."""
-    from provd.domain.operations import kind_words  # Most commands start faster without it.
-
     return str(operation.get("noun") or kind_words(operation.get("kind", "rebuild")))
 
 

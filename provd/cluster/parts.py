@@ -35,7 +35,7 @@ class ClusterParts:
         engine: Engine,
         power: PowerControl,
         settings: SshPortSetting,
-    ) -> "ClusterParts":
+    ) -> ClusterParts:
         """Create the package's objects, register them as services for steps, and add its background jobs."""
         config = core.config
         admin = proxmox.admin

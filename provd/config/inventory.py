@@ -3,7 +3,6 @@
 import difflib
 import re
 from collections.abc import Iterator, Mapping
-from types import MappingProxyType
 from typing import Annotated, Literal
 
 from attrs import frozen
@@ -236,7 +235,7 @@ class InfrastructureSection:
 
     base_url: WebUrl = ""
     """The URL of the inventory service. Empty: there is none."""
-    server_type_map: Mapping[str, Annotated[str, inventory_id, AS_WRITTEN]] = MappingProxyType({})
+    server_type_map: Mapping[str, Annotated[str, inventory_id, AS_WRITTEN]] = frozendict()
     """The inventory's ID for each server type. Hosts of other types are not registered there."""
     token_header: Annotated[str, header_with_token] = BEARER
     """The header that carries the token."""

@@ -38,7 +38,7 @@ class NotifyTarget:
         if self.webhook is None and (self.secret or self.secret_file):
             yield ("secret",), "is only for a webhook"
 
-    def relative_to(self, directory: Path) -> "NotifyTarget":
+    def relative_to(self, directory: Path) -> NotifyTarget:
         """Return a copy in which the paths of the URL and secret files are resolved against `directory`."""
         return evolve(
             self,

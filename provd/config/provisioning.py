@@ -9,7 +9,6 @@ from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, ip_address
 from pathlib import Path
-from types import MappingProxyType
 from typing import Annotated, Any
 from urllib.parse import urlsplit
 
@@ -164,7 +163,7 @@ class PxeSection:
     """
     loader_dir: Path = Path("/usr/lib/ipxe")
     """The directory of the iPXE builds. The default includes those that `provd setup` has unpacked."""
-    loaders: Mapping[Architecture, Annotated[str, parse_file_name]] = MappingProxyType({})
+    loaders: Mapping[Architecture, Annotated[str, parse_file_name]] = frozendict()
     """File names in `loader_dir` that replace the default build, by architecture."""
 
     @property
@@ -329,7 +328,7 @@ class Config:
     credentials: CredentialsSection = field(factory=CredentialsSection)
     infrastructure: InfrastructureSection = field(factory=InfrastructureSection)
     install: InstallSection = field(factory=InstallSection)
-    notify: Mapping[Annotated[str, target_name], NotifyTarget] = MappingProxyType({})
+    notify: Mapping[Annotated[str, target_name], NotifyTarget] = frozendict()
     """The targets of notifications, each under a name of your choice."""
     heartbeat: HeartbeatSection = field(factory=HeartbeatSection)
     ssh: SshSection = field(factory=SshSection)

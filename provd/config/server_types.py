@@ -7,7 +7,6 @@ import re
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from operator import attrgetter
 from pathlib import Path
-from types import MappingProxyType
 from typing import Annotated
 
 import trio
@@ -113,7 +112,7 @@ class ServerType:
     """Overrides `install.mailto`."""
     domain: Domain | None = None
     """Overrides `install.domain`."""
-    deadlines: DeadlineOverrides = MappingProxyType({})
+    deadlines: DeadlineOverrides = frozendict()
     """The deadlines that differ from those in provisioning.yaml, like `{installing: 90m}`."""
     addresses: AddressPool | None = None
     """A range of static addresses for new hosts. None: the installer keeps the host's DHCP lease."""
@@ -195,7 +194,7 @@ def load_server_types(path: Path) -> Mapping[str, ServerType]:
     document = Document(path)
     has_types = any(value is not None or key != "server_types" for key, value in document.values.items())
     types = document.parse(ServerTypesFile).server_types if has_types or document.problems else {}
-    return MappingProxyType({key: evolve(settings, key=key) for key, settings in types.items()})
+    return frozendict({key: evolve(settings, key=key) for key, settings in types.items()})
 
 
 def without_examples(server_type: ServerType) -> ServerType:
@@ -240,7 +239,7 @@ class ServerTypes:
         """
         self._stored = stored
         others = {key: server_type for key, server_type in stored.items() if key not in self.from_file}
-        self.current = MappingProxyType({**self.from_file, **others})
+        self.current = frozendict({**self.from_file, **others})
 
     def _load(self) -> None:
         """Read the file, drop the example's values, and update the active types. Raises `ConfigError`.

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 from pathlib import Path
-from typing import IO, TypeVar
+from typing import IO
 
 import yaml
 from attrs import fields, frozen
@@ -15,7 +15,6 @@ from provd.domain.text import input_parser
 from provd.domain.text.input_parser import InputErrors, KeyPath, show_path
 from provd.system.small_files import error_reason, read_at_most, read_file
 
-T = TypeVar("T")
 PARSER = input_parser.new_parser(strict=True, not_given=input_parser.EMPTY)
 
 LARGEST_FILE = 256 * 1024
@@ -179,7 +178,7 @@ class Document:
         self.lines = lines
         self.inherited = set()
 
-    def parse(self, kind: type[T]) -> T:
+    def parse[T](self, kind: type[T]) -> T:
         """Return the values as an instance of `kind`.
 
         Raises one `ConfigError` with a line for every problem.

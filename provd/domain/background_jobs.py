@@ -74,7 +74,7 @@ class Record:
         """The time of the last success or, without one, the time since which the job is required."""
         return self.succeeded_at or self.due_since
 
-    def after_attempt(self, at: datetime, error: str) -> "Record":
+    def after_attempt(self, at: datetime, error: str) -> Record:
         """Return the record after an attempt at `at`.
 
         An empty `error` is a success, which clears failures.

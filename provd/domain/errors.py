@@ -26,7 +26,7 @@ class Reason:
     advice: tuple[str, ...] = field(default=(), converter=_texts)
     """What to do, the most likely solution first."""
 
-    def __add__(self, other: "Reason") -> "Reason":
+    def __add__(self, other: Reason) -> Reason:
         """Combine two reasons: join their causes with a semicolon, and concatenate evidence and advice."""
         cause = "; ".join(filter(None, [self.cause, other.cause]))
         return Reason(cause, self.evidence + other.evidence, self.advice + other.advice)

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta
 from enum import StrEnum
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface, ip_interface
-from typing import NewType, TypeVar
+from typing import NewType
 
 from attrs import field, frozen
 
@@ -20,7 +20,6 @@ from provd.domain.text.printable import printable
 
 HostId = NewType("HostId", int)
 OperationId = NewType("OperationId", int)
-W = TypeVar("W", bound=StrEnum)
 IPAddress = IPv4Address | IPv6Address
 IPInterface = IPv4Interface | IPv6Interface
 
@@ -51,7 +50,7 @@ class Mac:
     text: str
 
     @classmethod
-    def parse(cls, text: str) -> "Mac":
+    def parse(cls, text: str) -> Mac:
         """Parse a MAC address in any common notation. Raises `Invalid` unless it is a unicast address."""
         match = _MAC_SHAPES.fullmatch(text.strip().lower())
         if match is None:
@@ -101,7 +100,7 @@ def parse_reason(value: object) -> str:
     return printable(value.strip(), prose=True)
 
 
-def one_of(words: type[W]) -> Callable[[str], W]:
+def one_of[W: StrEnum](words: type[W]) -> Callable[[str], W]:
     """Return a parser that turns text into a member of the enumeration, or raises `Invalid`."""
 
     def parse(text: str) -> W:

@@ -241,7 +241,7 @@ class Guests(StrEnum):
     """Like `MOVE`, and shuts down those that cannot migrate live, like containers. They start again."""
 
     @classmethod
-    def chosen(cls, *, move: bool, restart: bool) -> "Guests":
+    def chosen(cls, *, move: bool, restart: bool) -> Guests:
         """Return the value for the operator's two options. `restart` only counts together with `move`."""
         return cls.STAY if not move else cls.RESTART if restart else cls.MOVE
 
@@ -334,7 +334,7 @@ class Departure:
     stage: Stage
 
     @classmethod
-    def of(cls, node: Node, options: OperationOptions) -> "Departure":
+    def of(cls, node: Node, options: OperationOptions) -> Departure:
         """Return the departure of this node in its first stage, with the options of the operation."""
         return cls(
             node=node.name,

@@ -13,6 +13,6 @@ class Role(StrEnum):
     ADMIN = "admin"
     """Also change installer images, and end tokens and sessions."""
 
-    def includes(self, other: "Role") -> bool:
+    def includes(self, other: Role) -> bool:
         order = list(Role)
         return order.index(self) >= order.index(other)

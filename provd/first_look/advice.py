@@ -2,13 +2,11 @@
 
 import re
 from collections.abc import Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 import attrs
 
 from provd.domain.text.wording import capitalized
-
-T = TypeVar("T")
 
 INSTALLING_ADDS = (
     "An installed provd checks this every day, tells you when it gets worse, and brings the guests and the "
@@ -20,7 +18,7 @@ _MARK = re.compile(r"mark (it|them|the volume) as expendable")
 _SENTENCE_START = re.compile(r"(?<=[.!?]) (?=[A-Z`])")
 
 
-def without_daemon_advice(items: Sequence[T]) -> list[T]:
+def without_daemon_advice[T](items: Sequence[T]) -> list[T]:
     """Return the forecasts, gaps or texts without each sentence that names a command of the daemon."""
     return [_cleaned(item, "advice") for item in items]
 

@@ -24,7 +24,7 @@ class HostOsParts:
     kept_copies: KeptCopies
 
     @classmethod
-    def build(cls, core: CoreParts, proxmox: ProxmoxParts, engine: Engine) -> "HostOsParts":
+    def build(cls, core: CoreParts, proxmox: ProxmoxParts, engine: Engine) -> HostOsParts:
         """Create the objects for configuration backups and profiles, and give steps those that they need."""
         config = core.config
         profiles = HostProfiles(core.server_types)

@@ -27,7 +27,7 @@ class MonitoringParts:
         proxmox: ProxmoxParts,
         notifier: Notifier,
         follow: Callable[[Cluster], Awaitable[object]],
-    ) -> "MonitoringParts":
+    ) -> MonitoringParts:
         """Create the monitors of the cluster and its nodes, and the alerting.
 
         `follow` gets the cluster after each check of it.

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from functools import partial
-from typing import TypeVar, cast
+from typing import cast
 
 import trio
 from attrs import evolve, field, frozen
@@ -29,9 +29,6 @@ from provd.system.ssh.ssh_client import AuthRefused, Completed
 
 INSTALLED = (State.FIRST_BOOT, State.JOINING)
 """The states of a host whose new system runs, and has got the temporary SSH key."""
-
-
-T = TypeVar("T")
 
 
 @frozen(kw_only=True, eq=False)
@@ -60,11 +57,11 @@ class Services:
         """Register objects, so that steps can get each of them by its class."""
         self.by_class.update({type(service): service for service in services})
 
-    def __getitem__(self, kind: type[T]) -> T:
+    def __getitem__[T](self, kind: type[T]) -> T:
         """Return the object that was added for exactly this class. Raises `KeyError` if there is none."""
         return cast(T, self.by_class[kind])
 
-    def context(self, operation: Operation) -> "Context":
+    def context(self, operation: Operation) -> Context:
         """Return the context for the steps of an operation, with the root password if provd has it."""
         password = self.passwords.of(operation.id)
         return Context(app_state=self.app_state, operation=operation, password=password, services=self)
@@ -78,7 +75,7 @@ class Context(OperationContext):
     keeps_login: bool = False
     """Whether the commands of `run` share an SSH login. Otherwise each has a login of its own."""
 
-    async def with_password(self) -> "Context":
+    async def with_password(self) -> Context:
         """Return a copy of the context with the cluster's root password, if provd needs one.
 
         After a restart of provd, it may wait until an operator has entered the password again.
@@ -181,7 +178,7 @@ class Context(OperationContext):
                     async with log_in() as session:
                         note_response()
                         return await session.run(command, stdin)
-            except (AuthRefused, HostKeyMismatch):
+            except AuthRefused, HostKeyMismatch:
                 raise
             except SshFailed as exc:
                 if is_new:

@@ -17,14 +17,14 @@ from provd.store.cluster import nodes
 from provd.store.database import Db
 from provd.store.holds import Hold
 
-_KINDS: dict[str, "HoldKind"] = {}
+_KINDS: dict[str, HoldKind] = {}
 
 
 @frozen
 class Holds:
     """The holds of one kind that one unfinished step of a host lists."""
 
-    kind: "HoldKind"
+    kind: HoldKind
     node: str
     """The host's name in the cluster."""
     rows: tuple[Hold, ...]

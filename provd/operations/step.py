@@ -106,10 +106,10 @@ class Step:
     The value is its result if a later step is broken off.
     """
 
-    def only_if(self, condition: Callable[[Situation], bool]) -> "Step":
+    def only_if(self, condition: Callable[[Situation], bool]) -> Step:
         """Return a copy of the step that also needs `condition` to be planned."""
         return evolve(self, when=lambda situation: self.when(situation) and condition(situation))
 
-    def unless(self, condition: Callable[[Situation], bool]) -> "Step":
+    def unless(self, condition: Callable[[Situation], bool]) -> Step:
         """Return a copy of the step that is not planned if `condition` holds."""
         return self.only_if(lambda situation: not condition(situation))

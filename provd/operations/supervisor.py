@@ -7,7 +7,7 @@ import logging
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from types import SimpleNamespace
-from typing import Any, TypeVar
+from typing import Any
 
 import trio
 from attrs import define
@@ -17,14 +17,12 @@ from provd.store.database import now
 from provd.store.host_changes import AppState
 from provd.store.retry import retry_delay, until_available
 
-T = TypeVar("T")
-
 log = logging.getLogger("provd")
 
 LONGEST_PAUSE_SECONDS = 60.0
 
 
-async def keep_running(app_state: AppState, what: str, work: Callable[[], Awaitable[T]]) -> T:
+async def keep_running[T](app_state: AppState, what: str, work: Callable[[], Awaitable[T]]) -> T:
     """Run `work` until it returns: report each error, and start it again after a pause.
 
     `what` names it in the log and in the health check.

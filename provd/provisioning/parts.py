@@ -63,7 +63,7 @@ class ProvisioningParts:
         host_os: HostOsParts,
         cluster: ClusterParts,
         settings: Settings,
-    ) -> "ProvisioningParts":
+    ) -> ProvisioningParts:
         """Create the provisioning objects, and add those that steps need to the engine's services."""
         config = core.config
         server_types = core.server_types

@@ -45,7 +45,7 @@ class RecoveryParts:
         provisioning: ProvisioningParts,
         monitoring: MonitoringParts,
         admin: AdminParts,
-    ) -> "RecoveryParts":
+    ) -> RecoveryParts:
         """Create the recovery objects from the lower layers, and register the rescue cache as a service."""
         app_state = core.app_state
         operations = engine.operations

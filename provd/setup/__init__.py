@@ -1,5 +1,6 @@
 """Makes provd a service of this machine, for `provd setup`, deploy/install.sh and the Debian package.
 
-Only the standard library is imported here: deploy/install.sh also runs this without provd's libraries. The
-command itself is in `provd/cli/admin/setup.py`.
+deploy/install.sh also runs the actions without provd's libraries, and a removal with Debian's own Python. So
+they import only the standard library, and run `amd64_packages` as a program. The command itself is in
+`provd/cli/admin/setup.py`.
 """

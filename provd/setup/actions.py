@@ -8,9 +8,8 @@ from pathlib import Path
 from provd.setup.debian_packages import install_packages
 from provd.setup.machine import CONFIGURATION, STATE, UNIT, SetupFailed, SetupTarget, run
 from provd.setup.versions import COMMAND, HOME, Versions, delete
+from provd.system.unpacked import AMD64, PACKAGED
 
-PACKAGED = Path(__file__).is_relative_to("/usr/lib/provd")
-"""Whether this is the Debian package, which brings its unit and the programs."""
 OWN_UNIT = f"/etc/systemd/system/{UNIT}"
 SOCKET = "/run/provd/provd.sock"
 
@@ -19,7 +18,7 @@ def install(machine: SetupTarget, *, start: bool = True, dependencies: bool = Tr
     """Install the provd of this process as the systemd service, or update the service to it.
 
     An update restarts the service only if it runs or has failed. Otherwise it is enabled and started.
-    `dependencies` also installs Debian packages, the man page and the completion.
+    `dependencies` also installs Debian packages, the files for hosts, the man page and the completion.
     """
     _begin(machine)
     versions = Versions(machine)
@@ -35,7 +34,8 @@ def install(machine: SetupTarget, *, start: bool = True, dependencies: bool = Tr
             file=sys.stderr,
         )
     if not PACKAGED and dependencies and machine.is_real:
-        missing = install_packages(machine)
+        missing = install_packages()
+        _unpack_files_for_hosts(versions.python(number), is_update=is_update)
     machine.create_user_and_directories()
     if not PACKAGED:
         versions.complete(number, generate=dependencies)
@@ -71,9 +71,7 @@ def roll_back(machine: SetupTarget) -> None:
         raise SetupFailed(f"there is no previous version in {machine.path(HOME)}")
     versions.activate(versions.current - 1)
     _restart(machine)
-    version = run(
-        machine.path(HOME) / "current/venv/bin/python", "-I", "-m", "provd", "--version", check=False
-    )
+    version = run(versions.python(versions.current), "-I", "-m", "provd", "--version", check=False)
     print(f"The previous version is active again: {version.stdout.strip()}")
 
 
@@ -83,14 +81,38 @@ def remove(machine: SetupTarget, *, purge: bool) -> None:
     `purge` also deletes the configuration, the state and the user.
     """
     _begin(machine, package=f"run `apt {'purge' if purge else 'remove'} provd`")
-    Versions(machine).remove()
-    if not purge:
+    Versions(machine).remove_service()
+    if purge:
+        for path in (CONFIGURATION, STATE, os.path.dirname(SOCKET), OWN_UNIT, f"{OWN_UNIT}.d"):
+            delete(machine.path(path))
+        machine.remove_user()
+    delete(machine.path(HOME))  # Last, because this process may run on the Python in it.
+    if purge:
+        print("provd and all its data are removed")
+    else:
         print(f"provd is removed. Its data is still in {CONFIGURATION} and {STATE}; --purge deletes it")
+
+
+def _unpack_files_for_hosts(python: Path, *, is_update: bool) -> None:
+    """Download the programs of the live system and the boot loaders. If that fails, the previous ones stay.
+
+    Raises `SetupFailed` if an update would leave provd without them.
+    """
+    print(f"Unpacking the live system and the boot loaders into {AMD64}", flush=True)
+    ended = run(python, "-I", "-m", "provd.setup.amd64_packages", AMD64, check=False)
+    if ended.returncode == 0:
         return
-    for path in (CONFIGURATION, STATE, os.path.dirname(SOCKET), OWN_UNIT, f"{OWN_UNIT}.d"):
-        delete(machine.path(path))
-    machine.remove_user()
-    print("provd and all its data are removed")
+    print(ended.stderr, end="", file=sys.stderr)
+    if Path(AMD64).exists():
+        print("Warning: provd keeps its previous live system and boot loaders", file=sys.stderr)
+    elif is_update:
+        raise SetupFailed("provd was not updated. Correct the error above, and run the same command again")
+    else:
+        print(
+            "Warning: provd has no live system and no boot loaders. Correct the error above, "
+            "then run as root: provd setup && systemctl restart provd",
+            file=sys.stderr,
+        )
 
 
 def _begin(machine: SetupTarget, *, package: str = "") -> None:

@@ -1,10 +1,12 @@
 """The installed versions of provd, except those of the Debian package.
 
-/opt/provd/N has version N: a virtual environment, and its systemd unit. /opt/provd/current leads to the
-active one. A running provd keeps the files that it was started with.
+/opt/provd/N has version N: a virtual environment, its systemd unit, and its Python if that was fetched.
+/opt/provd/current leads to the active one. A running provd keeps the files that it was started with.
 """
 
+import re
 import shutil
+import stat
 import sys
 import venv
 from pathlib import Path
@@ -57,6 +59,10 @@ class Versions:
         """Whether the version with this number is installed."""
         return (self._home / str(number)).is_dir()
 
+    def python(self, number: int) -> Path:
+        """Return the Python of a version's virtual environment."""
+        return self._home / str(number) / "venv/bin/python"
+
     def copy_running(self) -> int:
         """Copy this process's Python environment to a new version in /opt/provd, and return its number.
 
@@ -69,10 +75,10 @@ class Versions:
         needed = [Path(sys.base_prefix).resolve()]
         needed += [] if is_virtual and program.is_relative_to(prefix) else [program]
         for path in needed:
-            if any(path.is_relative_to(hidden) for hidden in HIDDEN):
+            if not can_service_read(path):
                 raise SetupFailed(
-                    f"the service could not read {path}. Create an environment with Debian's Python "
-                    "(/usr/bin/python3 -m venv ~/provd), install provd in it, and run its `provd setup`"
+                    f"the service could not read {path}. Install provd in a virtual environment of a Python "
+                    "in /usr/local, and run its `provd setup`. `provd manual install` has the commands"
                 )
         number = self.current + 1
         target = self._home / str(number) / "venv"
@@ -101,11 +107,12 @@ class Versions:
         """
         directory = self._home / str(number)
         unit = bundled(f"systemd/{UNIT}")
-        if not (python := Path(sys.base_prefix).resolve()).is_relative_to("/usr") and self._machine.is_real:
+        python = Path(sys.base_prefix).resolve()
+        if self._machine.is_real and not (python.is_relative_to("/usr") or python.is_relative_to(HOME)):
             unit = unit.replace("\nExecPaths=", f'\nExecPaths="{python}" ')
         write(directory / UNIT, unit)
         for path, words in GENERATED.items() if generate else ():
-            printed = run(directory / "venv/bin/python", "-I", "-m", "provd", *words).stdout
+            printed = run(self.python(number), "-I", "-m", "provd", *words).stdout
             write(self._machine.path(path), printed)
 
     def activate(self, number: int) -> None:
@@ -131,15 +138,20 @@ class Versions:
             if path.name not in ("current", *map(str, numbers)) and (path.name.isdecimal() or not is_shared):
                 delete(path)
 
-    def remove(self) -> None:
-        """Stop and disable the service, and delete all versions, the command, the unit, man page,
-        completion and unpacked packages.
-        """
+    def remove_service(self) -> None:
+        """Stop and disable the service, and delete what setup has installed outside /opt/provd."""
         if self.have_unit:
             self._machine.systemctl("disable", "--now", UNIT)
-        for path in (HOME, UNPACKED, COMMAND, INSTALLED_UNIT, *GENERATED):
+        for path in (UNPACKED, COMMAND, INSTALLED_UNIT, *GENERATED):
             delete(self._machine.path(path))
         self._machine.systemctl("daemon-reload")
+
+
+def can_service_read(directory: Path) -> bool:
+    """Whether the service may enter a directory, its unit does not hide it, and no update deletes it."""
+    is_open = all(path.stat().st_mode & stat.S_IXOTH for path in (directory, *directory.parents))
+    is_version = re.match(rf"{HOME}/\d+/", str(directory))
+    return is_open and not is_version and not any(map(directory.is_relative_to, HIDDEN))
 
 
 def write(path: Path, text: str, *, mode: int = 0o644) -> None:

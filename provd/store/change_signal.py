@@ -14,7 +14,7 @@ import trio
 
 
 class ChangeSignal:
-    def __init__(self, *others: "ChangeSignal") -> None:
+    def __init__(self, *others: ChangeSignal) -> None:
         """Create a signal that also notifies when one of `others` does."""
         self._changed = trio.Event()
         self.count = 0

@@ -18,7 +18,7 @@ from importlib import import_module
 from importlib.resources import files
 from pathlib import Path
 from shutil import disk_usage
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate
 
 import outcome
 import trio
@@ -30,8 +30,6 @@ from provd.store.change_signal import ChangeSignal
 from provd.store.read_transaction import begin_until_checkpoint
 from provd.system import clock
 
-T = TypeVar("T")
-P = ParamSpec("P")
 Db = sqlite3.Connection
 Migration = str | Callable[[Db, int], None]
 """A script of SQL, or a function that also gets the schema with which the migration has begun."""
@@ -109,7 +107,7 @@ class Store:
         if overwrites_deleted:
             self._empty_log(waits=False)  # A reader may have blocked it until the last stop.
 
-    async def write(self, work: Callable[[Db], T], *, deletes_secrets: bool = False) -> T:
+    async def write[T](self, work: Callable[[Db], T], *, deletes_secrets: bool = False) -> T:
         """Run `work` in a transaction and return when it is on disk.
 
         An exception from `work` rolls back its changes and propagates. Raises `StoreUnavailable` if the
@@ -134,7 +132,7 @@ class Store:
         result: T = await trio.lowlevel.wait_task_rescheduled(abort)
         return result
 
-    def read(self, query: Callable[[Db], T]) -> T:
+    def read[T](self, query: Callable[[Db], T]) -> T:
         """Run a short query on the last committed data. Raises `StoreUnavailable`.
 
         No commit of this store shows between two reads without a checkpoint between them.
@@ -148,7 +146,9 @@ class Store:
                 raise
             raise known from exc
 
-    def read_cached(self, query: Callable[Concatenate[Db, P], T], *args: P.args, **kwargs: P.kwargs) -> T:
+    def read_cached[**P, T](
+        self, query: Callable[Concatenate[Db, P], T], *args: P.args, **kwargs: P.kwargs
+    ) -> T:
         """Like `read`, but cached until the next commit.
 
         All callers get the same object and must not change it.
@@ -252,7 +252,7 @@ class Store:
             log.info("the database %s is writable again", self.path)
         self.trouble = trouble
 
-    def _run(self, work: Callable[[Db], T]) -> outcome.Outcome[T]:
+    def _run[T](self, work: Callable[[Db], T]) -> outcome.Outcome[T]:
         """Run `work`; roll back its changes if it fails. Raises if SQLite aborted the whole transaction."""
         self._writer.execute("SAVEPOINT work")
         result = outcome.capture(work, self._writer)
@@ -467,7 +467,6 @@ def _data_version(db: Db) -> int:
 
 def connect(path: Path) -> Db:
     """Open a connection in WAL mode, with full syncs, foreign keys and no implicit transactions."""
-    # Explicit BEGIN and COMMIT: behaves the same from Python 3.11 to 3.14.
     db = sqlite3.connect(path, isolation_level=None, check_same_thread=False)
     try:
         db.row_factory = sqlite3.Row

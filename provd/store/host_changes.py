@@ -8,7 +8,6 @@ import logging
 from collections.abc import Callable
 from contextlib import suppress
 from datetime import datetime
-from typing import TypeVar
 from weakref import WeakValueDictionary
 
 import trio
@@ -30,8 +29,6 @@ from provd.store.cluster import way_back
 from provd.store.database import Db, Store, now
 from provd.store.retry import PAUSE_SECONDS
 from provd.system.journal import log_context
-
-T = TypeVar("T")
 
 log = logging.getLogger("provd.fleet")
 
@@ -130,7 +127,7 @@ class AppState:
         self.news_signal = ChangeSignal(change_signal)
         """Notifies after each change, and when `unwritten` gets more rows."""
 
-    async def change(self, work: Callable[[Change], T], *, deletes_secrets: bool = False) -> T:
+    async def change[T](self, work: Callable[[Change], T], *, deletes_secrets: bool = False) -> T:
         """Run `work` in one transaction, like `Store.write`. After the commit, log its rows and notify tasks.
 
         An exception from `work` rolls back everything. A cancellation cannot interrupt the notification.
@@ -252,7 +249,7 @@ class AppState:
 
         return await self.found(host_id, read)
 
-    async def found(self, host_id: HostId, read: Callable[[Db], T | None]) -> T:
+    async def found[T](self, host_id: HostId, read: Callable[[Db], T | None]) -> T:
         """Wait until `read` returns something other than None, and return that.
 
         It is called at once, and after each activity row of the host.

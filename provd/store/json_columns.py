@@ -8,15 +8,12 @@ defaults, and are also a part of the API: see `host_options.py`.
 import json
 from datetime import datetime
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface, ip_address, ip_interface
-from typing import TypeVar
 
 from attrs import AttrsInstance
 from cattrs.preconf.json import make_converter
 
 from provd.domain.hosts import IPAddress, IPInterface, Mac
 from provd.store.database import timestamp
-
-T = TypeVar("T")
 
 CONVERTER = make_converter()
 CONVERTER.register_unstructure_hook(datetime, timestamp)
@@ -32,7 +29,7 @@ def to_json(value: AttrsInstance) -> str:
     return CONVERTER.dumps(value)
 
 
-def from_json(text: str, kind: type[T]) -> T:
+def from_json[T](text: str, kind: type[T]) -> T:
     return CONVERTER.loads(text, kind)
 
 

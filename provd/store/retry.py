@@ -2,13 +2,10 @@
 
 import logging
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 import trio
 
 from provd.domain.errors import StoreUnavailable, flatten_errors
-
-T = TypeVar("T")
 
 log = logging.getLogger("provd.retry")
 
@@ -23,7 +20,7 @@ def retry_delay(attempts: int) -> float:
     return min(FIRST_DELAY * 2.0**doublings, LONGEST_DELAY)
 
 
-async def until_available(what: str, work: Callable[[], Awaitable[T]]) -> T:
+async def until_available[T](what: str, work: Callable[[], Awaitable[T]]) -> T:
     """Run `work`, and start it again after each `StoreUnavailable`. `what` names it in the log."""
     logged = False
     while True:

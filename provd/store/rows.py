@@ -3,7 +3,7 @@
 import sqlite3
 from datetime import datetime
 from functools import cache
-from typing import TypeVar, cast, get_args
+from typing import cast, get_args
 
 import attrs
 import cattrs
@@ -12,14 +12,12 @@ from cattrs.dispatch import StructureHook
 from provd.domain.hosts import Mac
 from provd.store.database import parse_timestamp
 
-T = TypeVar("T")
-
 _CONVERTER = cattrs.Converter(detailed_validation=False)
 _CONVERTER.register_structure_hook(datetime, lambda text, _: parse_timestamp(text))
 _CONVERTER.register_structure_hook(Mac, lambda text, _: Mac(text))
 
 
-def from_row(row: sqlite3.Row, kind: type[T], /, **given: object) -> T:
+def from_row[T](row: sqlite3.Row, kind: type[T], /, **given: object) -> T:
     """Return a `kind` with the `given` fields. Each other field is converted from the column of its name.
 
     Other columns are ignored. Raises `IndexError` if one is missing.

@@ -13,21 +13,18 @@ import os
 import socket
 import time
 from array import array
-from collections.abc import Iterator, Mapping
+from collections.abc import Buffer, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from errno import EMSGSIZE, ENOBUFS
 from logging.handlers import DatagramHandler
 from pathlib import Path
 from tempfile import TemporaryFile
-from typing import TYPE_CHECKING, TextIO
+from typing import TextIO
 
 from attrs import frozen
 
 from provd.domain.text.untrusted_json import one_line
-
-if TYPE_CHECKING:
-    from _typeshed import ReadableBuffer as Buffer  # collections.abc.Buffer is younger than 3.11
 
 JOURNAL_SOCKET = Path("/run/systemd/journal/socket")
 JOURNAL_TIMEOUT = 0.5
@@ -194,7 +191,7 @@ class JournalHandler(DatagramHandler):
         """
         return encode({**journal_fields(record), **({"PROVD_LOST": self.lost} if self.lost else {})})
 
-    def send(self, datagram: "Buffer") -> None:
+    def send(self, datagram: Buffer) -> None:
         """Send a datagram to journald, as a file if it is too large. If that fails, count the record as
         dropped.
 
@@ -216,7 +213,7 @@ class JournalHandler(DatagramHandler):
             self.lost += 1
 
 
-def send_as_file(sock: socket.socket, datagram: "Buffer", address: str) -> None:
+def send_as_file(sock: socket.socket, datagram: Buffer, address: str) -> None:
     """Send a record that is too large for a datagram as a sealed memfd.
 
     Some builds of Python cannot create one. journald also accepts a deleted temporary file.

@@ -18,6 +18,8 @@ from nacl.exceptions import CryptoError
 from nacl.secret import Aead
 from nacl.signing import SigningKey
 from nacl.utils import random
+lazy from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+lazy from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from provd.domain.errors import ConfigError, StoreError
 from provd.domain.text.secrets import Secret
@@ -73,9 +75,6 @@ class KeyPair:
 
     def private_openssh(self) -> str:
         """Return the unencrypted private key in OpenSSH's format, without the comment."""
-        from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
-        from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-
         key = Ed25519PrivateKey.from_private_bytes(self.seed)
         return key.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption()).decode()
 

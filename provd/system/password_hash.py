@@ -1,5 +1,7 @@
 """Hashes a password with SHA-512 crypt (crypt(5)), as the installer wants it."""
 
+lazy from passlib.hash import sha512_crypt  # type: ignore[import-untyped]
+
 from provd.domain.text.secrets import Secret
 
 ROUNDS = 200_000
@@ -10,6 +12,4 @@ def hash_password(password: Secret) -> Secret:
 
     It takes a noticeable time: call it in a thread.
     """
-    from passlib.hash import sha512_crypt  # type: ignore[import-untyped]
-
     return Secret(sha512_crypt.using(rounds=ROUNDS).hash(password.reveal()))

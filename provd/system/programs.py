@@ -15,7 +15,7 @@ class TooMuchOutput(Exception):
 
 async def run_limited(
     command: Sequence[str], stdin: bytes, env: Mapping[str, str]
-) -> "CompletedProcess[bytes]":
+) -> CompletedProcess[bytes]:
     """Return the output and exit status of a program. Raises `OSError` and `TooMuchOutput`."""
     stdout, stderr = bytearray(), bytearray()
 

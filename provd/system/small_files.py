@@ -7,6 +7,8 @@ import stat
 from pathlib import Path
 from typing import IO
 
+lazy from charset_normalizer import from_bytes
+
 LARGEST_CREDENTIAL = 4096
 LARGEST_CERTIFICATES = 1024 * 1024
 
@@ -82,8 +84,6 @@ def decode_text(data: bytes) -> str:
 
     Raises `UnicodeError`.
     """
-    from charset_normalizer import from_bytes
-
     # With further encodings to guess from, it would change one in six passwords that are not ASCII.
     if (text := from_bytes(data, cp_isolation=["utf_8", "utf_16"]).best()) is None:
         raise UnicodeError("it is not UTF-8 text")

@@ -5,16 +5,13 @@ Trio's shared limiter, which name lookups, files and subprocesses need.
 """
 
 from collections.abc import Callable, Hashable
-from typing import TypeVar
 from weakref import WeakValueDictionary
 
 import trio
 from attrs import define, field
 
-T = TypeVar("T")
 
-
-async def run_abandonable(work: Callable[[], T], limiter: trio.CapacityLimiter) -> T:
+async def run_abandonable[T](work: Callable[[], T], limiter: trio.CapacityLimiter) -> T:
     """Run `work` in a thread, and return its result. A cancellation returns at once, and abandons the thread.
 
     `limiter` bounds the threads that stay behind.
@@ -34,7 +31,7 @@ class Lane:
         """Whether a thread is still running although its caller, or one that waited for it, was cancelled."""
         return self._was_given_up and self._limiter.borrowed_tokens > 0
 
-    async def run(self, work: Callable[[], T]) -> T:
+    async def run[T](self, work: Callable[[], T]) -> T:
         """Run `work` in a thread once the lane's previous thread has ended, and return its result.
 
         The caller sets the deadline. A cancellation abandons the thread.

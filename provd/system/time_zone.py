@@ -3,9 +3,14 @@
 from collections.abc import Iterator
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta, tzinfo
-from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
+from zoneinfo import TZPATH, ZoneInfo, ZoneInfoNotFoundError, reset_tzpath
+
+lazy from tzlocal import get_localzone_name
 
 from provd.domain.provisioning.timezones import TIMEZONES
+
+# A Python from outside Debian can have time zones of its own, which get no updates with the system.
+reset_tzpath(["/usr/share/zoneinfo", *TZPATH])
 
 
 def zone_named(name: str | None) -> tzinfo | None:
@@ -39,8 +44,6 @@ def _candidates() -> Iterator[str]:
 
     In Docker, the host's zone is often mounted over the file of the configured one.
     """
-    from tzlocal import get_localzone_name
-
     with suppress(ZoneInfoNotFoundError):
         yield get_localzone_name()
     yield "UTC"

@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Sequence
 from functools import wraps
-from typing import Concatenate, ParamSpec
+from typing import Concatenate
 
 import trio
 from attrs import evolve, frozen
@@ -78,16 +78,13 @@ class CheckedNode:
         )
 
 
-P = ParamSpec("P")
-
-
-def _as_plan(
-    check: Callable[Concatenate["NodeChecks", HostId, P], Awaitable[CheckedNode]],
-) -> Callable[Concatenate["NodeChecks", HostId, P], Awaitable[CheckedNode]]:
+def _as_plan[**P](
+    check: Callable[Concatenate[NodeChecks, HostId, P], Awaitable[CheckedNode]],
+) -> Callable[Concatenate[NodeChecks, HostId, P], Awaitable[CheckedNode]]:
     """Make a method of `NodeChecks` log its long reads, and name a node that was too slow in its report."""
 
     @wraps(check)
-    async def plan(self: "NodeChecks", host_id: HostId, /, *args: P.args, **kwargs: P.kwargs) -> CheckedNode:
+    async def plan(self: NodeChecks, host_id: HostId, /, *args: P.args, **kwargs: P.kwargs) -> CheckedNode:
         with self.preflight.planning(host_id) as timeouts:
             checked = await check(self, host_id, *args, **kwargs)
         checks = with_timeouts(checked.report.checks, checked.report.hostname, timeouts)

@@ -33,7 +33,7 @@ class UpdateParts:
         engine: Engine,
         baremetal: BaremetalParts,
         provisioning: ProvisioningParts,
-    ) -> "UpdateParts":
+    ) -> UpdateParts:
         """Create the objects for updates, reboots and rollouts, and make `NodeChecks` available to steps."""
         app_state = core.app_state
         connection = proxmox.connection

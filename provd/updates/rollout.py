@@ -8,7 +8,7 @@ from contextlib import suppress
 from datetime import datetime
 from functools import partial
 from math import inf
-from typing import Annotated, Protocol, TypeVar
+from typing import Annotated, Protocol
 
 import trio
 from attrs import define, evolve, field, frozen
@@ -99,7 +99,6 @@ class RenewalRequest:
 
 
 Request = RenewalRequest | ClusterUpdateRequest | ClusterRestartRequest
-Options = TypeVar("Options", ClusterUpdateRequest, Rollout)
 
 
 @frozen
@@ -185,7 +184,9 @@ class Rollouts:
                 nursery.start_soon(ask, host)
         return [results[host.id] for host in chosen if host.id in results]
 
-    async def unattended(self, host: Host, options: Options) -> Options:
+    async def unattended[Options: (ClusterUpdateRequest, Rollout)](
+        self, host: Host, options: Options
+    ) -> Options:
         """Return the options for a scheduled update of `host`, with the reboot off if it would stop provd.
 
         provd would wait for an operator afterwards.

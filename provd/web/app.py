@@ -62,6 +62,7 @@ from provd.web.settings import api as settings_api
 from provd.web.settings import page as settings_page
 from provd.web.updates import api, history_api, rollout, schedule
 from provd.web.updates import page as updates_page
+lazy from provd.web.monitoring.metrics import exposition  # loads prometheus-client only if it is needed
 
 ROWS_AT_ONCE = 200
 """The maximum number of activity rows in one chunk of the event stream."""
@@ -227,8 +228,6 @@ def create_app(parts: Parts) -> QuartTrio:
         Response, Media("text/plain"), Media("application/openmetrics-text")
     ]:
         """Show metrics for Prometheus."""
-        from provd.web.monitoring.metrics import exposition  # loads prometheus-client only if it is needed
-
         body, content_type = exposition(parts, request.headers.get("Accept", ""))
         return Response(body, content_type=content_type)
 

@@ -14,7 +14,7 @@ class _Body(ResponseBody):
     def __init__(self, pieces: AsyncIterator[bytes]) -> None:
         self._pieces = pieces
 
-    async def __aenter__(self) -> "_Body":
+    async def __aenter__(self) -> _Body:
         return self
 
     async def __aexit__(self, *_: object) -> None:

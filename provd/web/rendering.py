@@ -87,7 +87,7 @@ class Pages:
     """Returns the counts for the navigation bar, given those that are known already."""
     changes: ChangeSignal = field(factory=ChangeSignal)
 
-    def open(self, template: str) -> "Page":
+    def open(self, template: str) -> Page:
         """Return a `Page` for `template` that remembers the newest activity row and the current revision.
 
         Call this before reading the data of the page. Later changes then arrive as events.
@@ -116,7 +116,7 @@ class Page:
     """The change count when the page was opened. If the event stream reports another, it refreshes."""
     counts: Mapping[str, int] = field(factory=dict)
 
-    def knowing(self, counts: Mapping[str, int]) -> "Page":
+    def knowing(self, counts: Mapping[str, int]) -> Page:
         """Return a copy of the page with navigation counts that its handler has computed anyway."""
         return evolve(self, counts=counts)
 

@@ -133,7 +133,7 @@ def with_peers(app: QuartTrio, parts: Parts) -> QuartTrio:
 
 
 @contextmanager
-def running(count: int, lines: int, *, slow: bool = False) -> Iterator["Daemon"]:
+def running(count: int, lines: int, *, slow: bool = False) -> Iterator[Daemon]:
     with tempfile.TemporaryDirectory() as name:
         directory = Path(name)
         port = free_port()

@@ -152,7 +152,7 @@ def cpu_seconds(pid: int) -> float:
 class Client:
     """Reads the file once. Its replies wait in `late` for the simulated delay."""
 
-    def __init__(self, server: str, case: Case, late: deque[tuple[float, "Client"]]) -> None:
+    def __init__(self, server: str, case: Case, late: deque[tuple[float, Client]]) -> None:
         self.sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.sock.bind(("127.0.0.1", 0))
         self.sock.setblocking(False)

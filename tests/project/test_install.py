@@ -122,17 +122,3 @@ def test_an_unknown_option_is_refused(tmp_path: Path) -> None:
     assert result.returncode == 64
     assert "--purge" in result.stdout
     assert list(tmp_path.iterdir()) == []
-
-
-def test_an_old_python_is_refused(tmp_path: Path) -> None:
-    """Without a fit Python nothing is touched, and the message says what is wanted."""
-    result = subprocess.run(
-        ["sh", str(SCRIPT), "--root", str(tmp_path)],
-        capture_output=True,
-        text=True,
-        check=False,
-        env={**os.environ, "PYTHON": "/bin/false"},
-    )
-    assert result.returncode == 1
-    assert "3.11" in result.stderr
-    assert list(tmp_path.iterdir()) == []

@@ -16,7 +16,7 @@ SCRIPT = (CHECKOUT / "deploy/install.sh").read_text()
 def repository(tmp_path_factory):
     directory = tmp_path_factory.mktemp("repository")
     script = """
-        cp -R --parents -t "$0" deploy/install.sh deploy/debian systemd
+        cp -R --parents -t "$0" deploy/{install.sh,python.sh,uv.lock,debian} systemd .python-version
         cp -R --parents -t "$0" provd/{__init__.py,setup,system/unpacked.py}
         cd "$0"
         mkdir static
@@ -81,6 +81,20 @@ def test_refuses_another_repository(tmp_path):
     subprocess.run(["git", "init", "--quiet", tmp_path / "other"], check=True)
     assert "does not contain provd" in pipe(tmp_path, "./other").stderr
     assert os.listdir(tmp_path) == ["other"]
+
+
+def test_a_python_that_cannot_be_fetched_changes_nothing(tmp_path, repository):
+    assert pipe(tmp_path, repository).returncode == 0
+    subprocess.run(["git", "clone", "--quiet", repository, tmp_path / "later"], check=True)
+    (tmp_path / "later/.python-version").write_text("3.99\n")
+    (tmp_path / "uv").write_text('#!/bin/sh\n[ "$1" = --version ] && echo uv 999\n')
+    (tmp_path / "uv").chmod(0o755)
+    command = [tmp_path / "later/deploy/install.sh", "--root", tmp_path / "root", "--no-deps"]
+    environ = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    done = subprocess.run(command, env=environ, capture_output=True, text=True)
+    assert done.returncode == 1
+    assert "install Python 3.99 in /usr/local, and set PYTHON" in done.stderr
+    assert sorted(os.listdir(tmp_path / "root/opt/provd")) == ["1", "current"]
 
 
 def test_refuses_a_32_bit_system_first(tmp_path, repository):

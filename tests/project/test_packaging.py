@@ -13,7 +13,6 @@ import yaml
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
-from provd.baremetal.live_system.system import BUSYBOX, TOOLS
 from support.container_script import CHECKOUT, REPLICATE, create_container, create_in_cluster, pvecm, run
 
 LIST = CHECKOUT / "deploy/debian/packages"
@@ -34,7 +33,7 @@ def test_all_imported_packages_are_declared():
     project = tomllib.loads((CHECKOUT / "pyproject.toml").read_text())["project"]
     declared = {canonicalize_name(Requirement(line).name) for line in project["dependencies"]}
     modules = {name.partition(".")[0] for name in imported_modules()}
-    modules -= {*sys.stdlib_module_names, "provd", "_typeshed"}
+    modules -= {*sys.stdlib_module_names, "provd"}
     providers = packages_distributions()
     assert "trio" in modules
     assert {name for name in modules if declared.isdisjoint(map(canonicalize_name, providers[name]))} == set()
@@ -47,29 +46,30 @@ def test_the_wheel_has_the_same_manual_as_the_other_installations():
     assert wanted.items() <= build["targets"]["wheel"]["force-include"].items()
 
 
-def test_all_programs_have_their_debian_package():
-    assert {BUSYBOX, *TOOLS, "blkid", "ipmitool"} <= set(PACKAGES.values())
-
-
 def test_a_tagged_commit_becomes_a_release_that_depends_on_the_programs(tmp_path):
-    """With a tag that is not annotated, and for one version of Python. provd and its libraries are empty."""
+    """With a tag that is not annotated. Python, provd and its libraries are empty."""
     script = f"""
-        cp -R {CHECKOUT}/deploy {CHECKOUT}/systemd {CHECKOUT}/README.md .
-        mkdir provd static
+        cp -R {CHECKOUT}/deploy {CHECKOUT}/systemd {CHECKOUT}/README.md {CHECKOUT}/.python-version .
+        mkdir -p provd/setup static
         echo '__version__ = "1.2.3"' >provd/__init__.py
-        touch provd/__main__.py
+        touch provd/__main__.py provd/setup/amd64_packages.py
         git init --quiet
         git -c user.name=test -c user.email=test@localhost commit --quiet --allow-empty --message release
         git tag v1.2.3
         dpkg-deb --field "$(deploy/debian/build)" Version Depends
     """
-    uv = 'mkdir -p "$5/scapy/contrib" "$5/pygments/lexers"'
-    environ = {"PYTHONS": "3.11", "PYTHON": sys.executable, "GIT_CONFIG_GLOBAL": os.devnull}
+    uv = """case $1 in
+        --version) echo uv 999 ;;
+        pip) mkdir -p "$7/scapy/contrib" "$7/pygments/lexers" ;;
+        python) mkdir -p "$7/cpython-3.15.0/bin" "$7/cpython-3.15.0/lib/python3.15"
+            cp /bin/true "$7/cpython-3.15.0/bin/python3.15" ;;
+    esac"""
+    environ = {"PYTHON": sys.executable, "GIT_CONFIG_GLOBAL": os.devnull}
     done = run(tmp_path, "sh", "-euc", script, programs={"uv": uv}, **environ)
     assert done.returncode == 0, done.stderr
     fields = yaml.safe_load(done.stdout)
     assert fields["Version"] == "1.2.3"
-    assert PACKAGES.keys() - set(fields["Depends"].split(", ")) == {"util-linux"}  # It is essential.
+    assert set(fields["Depends"].split(", ")) == {*PACKAGES, "libc6 (>= 2.36)", "passwd"}
 
 
 @pytest.mark.parametrize("architecture", ["amd64", "arm64"])

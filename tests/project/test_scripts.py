@@ -1,4 +1,4 @@
-"""Checks of all scripts for nodes."""
+"""Checks of the scripts for nodes, and of those that install provd."""
 
 import shutil
 import subprocess
@@ -16,6 +16,14 @@ def test_shellcheck_accepts_the_scripts_for_nodes():
     done = subprocess.run(["shellcheck", *scripts], capture_output=True, text=True, check=False)
     assert done.returncode == 0
     assert done.stdout == ""
+
+
+@pytest.mark.skipif(shutil.which("shellcheck") is None, reason="shellcheck is not installed")
+def test_shellcheck_accepts_the_scripts_that_install_provd():
+    scripts = ["python.sh", "install.sh", "provd", "debian/build", "debian/postinst"]
+    command = ["shellcheck", "--external-sources", *(f"deploy/{name}" for name in scripts)]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stdout) == (0, "")
 
 
 def test_scripts_name_a_node_without_its_domain():

@@ -3,7 +3,6 @@
 They have unique names and cannot be reached from outside, so tests can use ports 67 and 69 in them.
 """
 
-import ctypes
 import os
 import re
 import shutil
@@ -21,7 +20,6 @@ from attrs import frozen
 
 from support.timeouts import TIMEOUT
 
-CLONE_NEWNET = 0x40000000
 NUMBERS = count(1)
 
 
@@ -44,11 +42,11 @@ class Namespace:
     def entered(self) -> Iterator[None]:
         """Move this thread into the namespace. Its sockets stay there. Do not use `await` inside."""
         with open("/proc/thread-self/ns/net") as home, open(f"/run/netns/{self.name}") as there:
-            set_namespace(there.fileno())
+            os.setns(there, os.CLONE_NEWNET)
             try:
                 yield
             finally:
-                set_namespace(home.fileno())
+                os.setns(home, os.CLONE_NEWNET)
 
     def udp(self, *, interface: str | None = None, address: str = "0.0.0.0", port: int = 0) -> socket.socket:
         """A bound non-blocking socket that may broadcast. The caller closes it.
@@ -144,13 +142,6 @@ def configure(namespace: Namespace, name: str, addresses: Sequence[str]) -> None
 
 def run(*command: str) -> str:
     return subprocess.run(command, check=True, capture_output=True, text=True, timeout=TIMEOUT).stdout
-
-
-def set_namespace(descriptor: int) -> None:
-    """setns(2); os.setns is younger than Python 3.11."""
-    libc = ctypes.CDLL(None, use_errno=True)
-    if libc.setns(descriptor, CLONE_NEWNET) != 0:
-        raise OSError(ctypes.get_errno(), "setns")
 
 
 @lru_cache

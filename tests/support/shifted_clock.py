@@ -18,6 +18,11 @@ def shift_clock() -> None:
         def now(cls, tz=None):
             return real_datetime.fromtimestamp(time.time(), tz)
 
+    class ShiftedDate(datetime.date):
+        @classmethod
+        def today(cls):
+            return ShiftedDatetime.now().date()
+
     def with_shifted_default(function):
         return lambda moment=None: function(time.time() if moment is None else moment)
 
@@ -27,7 +32,7 @@ def shift_clock() -> None:
         with_shifted_default, (time.gmtime, time.localtime, time.ctime)
     )
     time.strftime = lambda text, moment=None: real_strftime(text, moment or time.localtime())
-    datetime.datetime = ShiftedDatetime
+    datetime.datetime, datetime.date = ShiftedDatetime, ShiftedDate
 
 
 if __name__ == "__main__":

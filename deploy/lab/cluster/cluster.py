@@ -47,7 +47,7 @@ class Cluster:
         api_port: int = 0,
         root_password: str = "secret",
         profile: str = "pve91",
-    ) -> "Cluster":
+    ) -> Cluster:
         """Create a cluster with one online node, or a standalone machine with `name=None`. Without
         `first_node`, add nodes that are machines.
 
@@ -66,7 +66,7 @@ class Cluster:
     @classmethod
     def create_empty(
         cls, directory: Path, *, name: str | None = None, api_port: int = 0, profile: str = "pve91"
-    ) -> "Cluster":
+    ) -> Cluster:
         """Create the lab's cluster directory without nodes.
 
         The first `pvecm create` of a machine makes it a cluster.
@@ -81,7 +81,7 @@ class Cluster:
         return cluster
 
     @classmethod
-    def open(cls, directory: Path) -> "Cluster":
+    def open(cls, directory: Path) -> Cluster:
         """Raises FileNotFoundError if there is no cluster."""
         cluster = cls(directory.resolve())
         cluster.read()

@@ -358,7 +358,7 @@ class ClusterState:
         return json.dumps(self, default=lambda value: asdict(value, recurse=False)).encode()
 
     @classmethod
-    def load(cls, document: dict[str, Any]) -> "ClusterState":
+    def load(cls, document: dict[str, Any]) -> ClusterState:
         kinds: dict[str, Any] = {
             "nodes": ClusterNode,
             "tokens": Token,

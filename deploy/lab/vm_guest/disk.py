@@ -39,7 +39,7 @@ class Layout:
     partitions: tuple[tuple[int, int, int], ...]
 
     @classmethod
-    def of(cls, size: int) -> "Layout":
+    def of(cls, size: int) -> Layout:
         """The partitions of a disk with `size` bytes. Raises `InstallerRefused` if it is too small."""
         end = min(size // _SECTOR, (1 << 32) - 1)
         root = _FIRST + _ESP

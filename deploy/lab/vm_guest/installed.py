@@ -56,7 +56,7 @@ def start_up(hostname: str, cluster_dir: Path) -> None:
         threading.Thread(target=pve.serve, args=(ROOT, cluster_dir, hostname), daemon=True).start()
         first_boot("multi-user")
         say("has completed its start")
-    except (OSError, subprocess.SubprocessError, ValueError, KeyError):
+    except OSError, subprocess.SubprocessError, ValueError, KeyError:
         traceback.print_exc(file=sys.stdout)
         say("could not start")
 

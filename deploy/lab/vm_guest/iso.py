@@ -18,10 +18,10 @@ from deploy.lab.vm_guest.kernel import Kernel
 from deploy.lab.vm_guest.packages import (
     NEWER_DEBIAN,
     CannotFetch,
+    files_for_hosts,
     newer_files,
     newer_kernel,
     release_package,
-    unpacked,
 )
 
 _MARKERS = {
@@ -65,7 +65,7 @@ def _build_tree(tree: Path, kernel: Kernel, cache: Path, signed_from: str) -> No
     lab = tree / "lab"
     for directory in (boot, lab):
         directory.mkdir(parents=True)
-    busybox = next(unpacked("busybox-static", cache).glob("**/bin/busybox"))
+    busybox = files_for_hosts(cache) / "live/bin/busybox"
     shutil.copyfile(kernel.image, boot / "linux26")
     (boot / "initrd.img").write_bytes(build_initrd("installer", kernel, busybox))
     (lab / "vmlinuz").hardlink_to(boot / "linux26")

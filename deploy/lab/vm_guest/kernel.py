@@ -17,7 +17,7 @@ class Kernel:
     """The directory `lib/modules/RELEASE` of the package."""
 
     @classmethod
-    def of_package(cls, files: Path) -> "Kernel":
+    def of_package(cls, files: Path) -> Kernel:
         """The kernel in an unpacked Debian `linux-image-*` package."""
         (image,) = (files / "boot").glob("vmlinuz-*")
         roots = (files / "lib/modules", files / "usr/lib/modules")  # the latter since Debian 13

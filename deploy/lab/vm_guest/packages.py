@@ -5,6 +5,7 @@ The cache keeps the version of the first download.
 
 import os
 import subprocess
+import sys
 from collections.abc import Mapping
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -30,6 +31,16 @@ def default_cache() -> Path:
 def unpacked(package: str, cache: Path) -> Path:
     """The directory with the files of `package`, for this Debian. Raises `CannotFetch`."""
     return _unpack(_download(package, cache / "packages", {}))
+
+
+def files_for_hosts(cache: Path) -> Path:
+    """The directory with the live system's programs and iPXE, as provd unpacks them. Raises `CannotFetch`."""
+    cache.mkdir(parents=True, exist_ok=True)
+    target = cache.absolute() / "amd64"
+    with exclusive(target):
+        if not target.exists():
+            _run([sys.executable, "-m", "provd.setup.amd64_packages", str(target)], Path(__file__).parents[3])
+    return target
 
 
 def newer_package(package: str, cache: Path) -> Path:

@@ -8,7 +8,6 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 from uuid import uuid4
 
 import trio
@@ -20,7 +19,7 @@ from deploy.lab.database_writes import when
 from deploy.lab.homelab import CLUSTER_PASSWORD, ROOT_PASSWORD_HASH
 from deploy.lab.vm_guest.iso import build_iso
 from deploy.lab.vm_guest.kernel_arguments import KERNEL_ARGUMENTS
-from deploy.lab.vm_guest.packages import NEWER_DEBIAN, default_cache
+from deploy.lab.vm_guest.packages import NEWER_DEBIAN, default_cache, files_for_hosts
 from deploy.lab.vm_lab import processes
 from deploy.lab.vm_lab.cluster_share import fetch_virtiofsd
 from deploy.lab.vm_lab.daemon import HTTP_PORT, Json, Provd, api_client, provisioning
@@ -42,8 +41,6 @@ SERVER_TYPE = {
     "hostname_prefix": "vm",
     "installer_arguments": KERNEL_ARGUMENTS,
 }
-
-T = TypeVar("T")
 
 
 @define(eq=False, kw_only=True)
@@ -110,7 +107,7 @@ class VmLab(Provd):
     async def until_over(self, operation: Json) -> Json:
         return await self._when(partial(self.operation, operation), lambda now: not now["active"])
 
-    async def _when(self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool]) -> T:
+    async def _when[T](self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool]) -> T:
         return await when(self.directory / "state", look, right)
 
 
@@ -131,7 +128,8 @@ async def open_vm_lab(
     async with AsyncExitStack() as stack:
         lan = stack.enter_context(open_lan())
         await trio.to_thread.run_sync(fetch_virtiofsd)  # Later, a BMC would time out during the download.
-        cluster = _prepare(directory, configure, clustered=clustered)
+        files = await trio.to_thread.run_sync(files_for_hosts, default_cache())
+        cluster = _prepare(directory, files / "ipxe", configure, clustered=clustered)
         await stack.enter_async_context(
             processes.started(lan.inside(lan.lan, dnsmasq(directory)), directory / "dnsmasq.log")
         )
@@ -145,7 +143,7 @@ async def open_vm_lab(
         )
         vm_lab = VmLab(
             directory=directory,
-            launcher=lan.inside(lan.server, []),
+            launcher=lan.inside(lan.server, ["env", f"PROVD_LIVE_PROGRAMS={files}/live"]),
             client=await stack.enter_async_context(api_client(port, token, seconds=30)),
             token=token,
             lan=lan,
@@ -160,7 +158,9 @@ async def open_vm_lab(
                 await vm_lab.stop_provd()
 
 
-def _prepare(directory: Path, configure: Callable[[Json], None], *, clustered: bool) -> Cluster:
+def _prepare(
+    directory: Path, loader_dir: Path, configure: Callable[[Json], None], *, clustered: bool
+) -> Cluster:
     if (directory / "cluster" / "cluster.json").exists():
         cluster = Cluster.open(directory / "cluster")
     elif clustered:
@@ -171,6 +171,7 @@ def _prepare(directory: Path, configure: Callable[[Json], None], *, clustered: b
         cluster = Cluster.create_empty(directory / "cluster", api_port=API_PORT)
     (directory / "state").mkdir(mode=0o700, exist_ok=True)
     document = provisioning(directory)
+    document["pxe"]["loader_dir"] = str(loader_dir)
     document["proxmox"] = {"api_port": API_PORT}
     document["credentials"] = {"root_password_hash": ROOT_PASSWORD_HASH}
     if clustered:

@@ -124,7 +124,7 @@ def is_provd(status: int, body: bytes) -> bool:
     """Whether an HTTP status and body look like the reply of provd's health endpoint."""
     try:
         return status in (200, 503) and json.loads(body[:1000])["status"] in set(Result)
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return False
 
 

@@ -6,7 +6,6 @@ from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, 
 from functools import partial
 from ipaddress import IPv4Address
 from pathlib import Path
-from typing import TypeVar
 
 from attrs import frozen
 
@@ -27,8 +26,6 @@ from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.errors import ConfigError
 from provd.system import clock
 from provd.system.threads import lane
-
-T = TypeVar("T")
 
 LISTENING = 4.5
 """Seconds to wait for DHCP offers.
@@ -139,7 +136,7 @@ def own_address(config: Config) -> IPv4Address | None:
         return None
 
 
-async def in_thread(function: Callable[..., T], *arguments: object) -> T:
+async def in_thread[T](function: Callable[..., T], *arguments: object) -> T:
     """Call a blocking function in a thread and return its result.
 
     A disk that hangs blocks only that thread.

@@ -7,7 +7,6 @@ import re
 import shutil
 from collections.abc import Callable, Collection
 from pathlib import Path
-from typing import TypeVar
 
 import trio
 
@@ -19,8 +18,6 @@ from provd.proxmox.read.node.services import server_of
 from provd.system.files import sync_path
 from provd.system.installation import in_docker
 from provd.system.threads import lane
-
-T = TypeVar("T")
 
 MARKER = ".provd-copies"
 """The file that marks the directory. Without it, the directory is only the empty mount point of a share."""
@@ -116,7 +113,7 @@ def _require_mounted(directory: Path) -> None:
         raise StoreError(f"it is not mounted, or its file {MARKER} is gone. Mount it, or name it again")
 
 
-async def _in_thread(directory: Path, work: Callable[[], T], seconds: float) -> T:
+async def _in_thread[T](directory: Path, work: Callable[[], T], seconds: float) -> T:
     """Run blocking `work` on the directory in a thread, for `seconds` at most. A timeout or `OSError` becomes
     a `StoreError`.
 

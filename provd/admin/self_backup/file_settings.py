@@ -46,7 +46,7 @@ def file_settings(
         for name, value, is_whole in _server_types(types, credentials):
             values[f"{keys.SERVER_TYPES}.{name}"] = value
             file_only += [] if is_whole else [f"the power drivers of the server type {name}"]
-    except (ConfigError, InputErrors):
+    except ConfigError, InputErrors:
         file_only.append(f"the server types, because {types.path.name} had an error")
     return values, file_only
 
@@ -67,6 +67,6 @@ def _server_types(types: ServerTypes, credentials: Path | None) -> Iterator[tupl
                 if password is not None:
                     driver.setdefault("password", password.reveal())
             is_whole = not any(rules.server_type_errors(parse_server_types({name: value})))
-        except (ConfigError, InputErrors):
+        except ConfigError, InputErrors:
             is_whole = False
         yield name, value if is_whole else {**value, "power": []}, is_whole

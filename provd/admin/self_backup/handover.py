@@ -49,7 +49,7 @@ class Former:
         return seal.seal(json.dumps(values).encode(), _CONTEXT)
 
     @classmethod
-    def open(cls, sealed: bytes | None, seal: Seal) -> "Former":
+    def open(cls, sealed: bytes | None, seal: Seal) -> Former:
         """Decrypt the stored credentials.
 
         The result is empty if there are none, or the sealing key is lost.

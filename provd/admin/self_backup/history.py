@@ -28,7 +28,7 @@ class BackupHistory:
     known: frozenset[tuple[str, str]]
 
     @classmethod
-    def read(cls, db: Db, owner: str) -> "BackupHistory":
+    def read(cls, db: Db, owner: str) -> BackupHistory:
         """Read from the database which backups the provd with the ID `owner` knows."""
         return cls(owner, self_backup.state(db), self_backup.known_copies(db))
 

@@ -10,7 +10,6 @@ from contextlib import AbstractAsyncContextManager
 from hashlib import sha256
 from importlib.resources import files
 from pathlib import Path
-from typing import TypeVar
 
 import trio
 
@@ -23,7 +22,6 @@ from provd.proxmox.api.root_shell import run_as_root
 from provd.proxmox.ssh.shell import shell
 from provd.system.ssh.ssh_client import Session
 
-T = TypeVar("T")
 OpenNode = Callable[[str], AbstractAsyncContextManager[Session]]
 
 DIRECTORY = f"/{COPIES}"
@@ -38,7 +36,7 @@ AT_ONCE = 4
 _SCRIPT = files(__package__).joinpath("nodes.sh").read_text()
 
 
-async def on_each(
+async def on_each[T](
     open_node: OpenNode,
     names: Iterable[str],
     work: Callable[[Session], Awaitable[T]],
@@ -51,7 +49,7 @@ async def on_each(
     return await on_named(open_node, dict.fromkeys(names, work), seconds)
 
 
-async def on_named(
+async def on_named[T](
     open_node: OpenNode, work: Mapping[str, Callable[[Session], Awaitable[T]]], seconds: float
 ) -> tuple[dict[str, T], dict[str, str]]:
     """Run each node's own `work` in an SSH session, a few at a time, and return results and errors by node.

@@ -36,7 +36,7 @@ class SelfBackup:
     @classmethod
     def build(
         cls, contents: Contents, connector: ClusterConnector, admin: ClusterAdmin, monitor: ClusterMonitor
-    ) -> "SelfBackup":
+    ) -> SelfBackup:
         """Create and connect the parts for backups, the search for other provds, restore and handover."""
         access = contents.access
         connection = connector.connection

@@ -76,7 +76,7 @@ def has_moved(config: Config) -> bool:
     try:
         address = IPv4Address(url.hostname or "")
         own = {assigned.ip for nic in interfaces.interfaces() for assigned in nic.addresses}
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     is_own_port = url.scheme == "http" and (url.port or 80) == server.listen_port
     return is_own_port and subnet is not None and address in subnet and address not in own

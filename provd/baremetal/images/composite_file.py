@@ -19,7 +19,7 @@ class Extent:
     def __len__(self) -> int:
         return self.length
 
-    def cut(self, start: int, end: int) -> "Extent":
+    def cut(self, start: int, end: int) -> Extent:
         """Return the extent for bytes `start` to `end` (exclusive), counted from the start of this one."""
         return Extent(self.path, self.offset + start, end - start)
 

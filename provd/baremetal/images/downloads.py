@@ -77,7 +77,7 @@ class Downloads:
         *,
         start: int = 0,
         stop: int | None = None,
-    ) -> "Download":
+    ) -> Download:
         """Start tracking a request for bytes `start` to `stop` of a file. Always call `end` afterwards."""
         key = (host_id, operation_id, name)
         file = self._files.pop(key, None)
@@ -120,7 +120,7 @@ class Downloads:
         self.sent[name] += count
         self._changed.set()
 
-    def ended(self, key: Key, file: "_File", *, cut: bool) -> None:
+    def ended(self, key: Key, file: _File, *, cut: bool) -> None:
         """Record the end of a request, and call `finished` if it completed the file or was interrupted.
 
         `cut` means that the request ended before its last byte. A complete file is reported only once.
@@ -143,7 +143,7 @@ class Download:
 
     _downloads: Downloads
     _key: Key
-    _file: "_File"
+    _file: _File
     _position: int
     _stop: int
 

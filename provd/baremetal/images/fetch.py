@@ -13,7 +13,6 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from hashlib import sha256
 from pathlib import Path
-from typing import TypeVar
 from urllib.parse import unquote, urlsplit
 
 import trio
@@ -39,7 +38,6 @@ from provd.system.http.reply_limit import UNLIMITED, until_ended
 
 log = logging.getLogger("provd.images")
 
-T = TypeVar("T")
 
 MOST_REDIRECTS = 5
 PAUSES = (0, 1, 2, 5, 10, 20)
@@ -293,7 +291,7 @@ def _digest(file: Path) -> str:
     return digest.hexdigest()
 
 
-async def _in_thread(work: Callable[[], T]) -> T:
+async def _in_thread[T](work: Callable[[], T]) -> T:
     """Run `work` in a worker thread, and convert an `OSError` to `Refused`."""
     try:
         return await trio.to_thread.run_sync(work)

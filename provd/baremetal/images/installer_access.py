@@ -185,9 +185,6 @@ class InstallerAccess:
             return f"machines download their installer from {self._elsewhere} (proxmox.installer_url)"
         if self.live_system.problem:
             return self.live_system.problem
-        if missing := self.live_system.lacks("memtester", "smartctl"):
-            names = " and ".join(missing)
-            return f"{names} missing. Run `apt install memtester smartmontools`, and restart provd"
         return self._lack_of(image) if image is not None else ""
 
     def live_token(self, operation_id: OperationId) -> Secret:
@@ -230,7 +227,7 @@ class InstallerAccess:
         expected = f"Bearer {self._answer_token(operation.id).reveal()}"
         return hmac.compare_digest((authorization or "").encode(errors="replace"), expected.encode())
 
-    def _offer(self, db: Db, operation_id: OperationId) -> "_Offer | None":
+    def _offer(self, db: Db, operation_id: OperationId) -> _Offer | None:
         """Return host, image and task of an operation, or None if its host must not boot that image now."""
         try:
             operation = operations.get(db, operation_id)
@@ -249,7 +246,7 @@ class InstallerAccess:
         """Return the token in the operation's ISO, as NAME:SECRET. Anyone with the ISO's URL can read it."""
         return Secret(f"provd:{self._token(operation_id)}")
 
-    def _file(self, offer: "_Offer", name: str) -> CompositeFile | None:
+    def _file(self, offer: _Offer, name: str) -> CompositeFile | None:
         """Return the operation's boot file `name`, or None if there is no such file.
 
         An initrd of the installer has the longer DHCP timeout and the relay, as far as the boot mode allows.
@@ -268,7 +265,7 @@ class InstallerAccess:
             return with_dhcp_timeout(files[name])
         return with_relay(files[name], self.live_system, settings_archive(self._variables(offer), {}))
 
-    def _files(self, offer: "_Offer") -> Mapping[str, CompositeFile]:
+    def _files(self, offer: _Offer) -> Mapping[str, CompositeFile]:
         """Return kernel, initrd, ISO and merged initrd by name, with the operation's token in the ISO."""
         image = offer.image
         try:
@@ -277,7 +274,7 @@ class InstallerAccess:
             raise BadImage(f"cannot build {image.name}/auto-installer-mode.toml: {exc}") from exc
         return installer_files(self._directory / image.name, image.mode_offset, mode_file)
 
-    def _live_file(self, offer: "_Offer", iso: CompositeFile) -> CompositeFile | None:
+    def _live_file(self, offer: _Offer, iso: CompositeFile) -> CompositeFile | None:
         """Return `live.img` with the settings for the operation's task: wipe, inspect, test or install.
 
         None if the image cannot start the live system.
@@ -301,7 +298,7 @@ class InstallerAccess:
         settings = settings_archive(variables, {"placeholder": PLACEHOLDER})
         return live_file(directory, self.live_system, settings)
 
-    def _variables(self, offer: "_Offer") -> dict[str, object]:
+    def _variables(self, offer: _Offer) -> dict[str, object]:
         """Return the shell variables that the relay and all live tasks need: MAC, report URL and token."""
         return {
             "mac": offer.host.mac,

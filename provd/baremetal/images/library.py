@@ -11,7 +11,6 @@ import reuses the copied data.
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 import trio
 
@@ -32,8 +31,6 @@ from provd.store.baremetal import boot_once
 from provd.store.database import now
 from provd.store.host_changes import AppState, Change
 from provd.store.images import Image, NewImage
-
-T = TypeVar("T")
 
 BUSY_THREADS = 2
 """Concurrent imports and checks. More would only compete for the disk."""
@@ -294,7 +291,7 @@ class ImageLibrary:
             return False
         return True
 
-    async def _in_thread(self, work: Callable[[], T]) -> T:
+    async def _in_thread[T](self, work: Callable[[], T]) -> T:
         """Run `work` in one of the library's worker threads, and convert an `OSError` to `Refused`."""
         try:
             return await trio.to_thread.run_sync(work, limiter=self._threads)

@@ -12,7 +12,6 @@ import os
 import secrets
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import TypeVar
 
 import trio
 from attrs import define, field
@@ -24,8 +23,6 @@ from provd.baremetal.images.tools import identify, identify_file
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound
 from provd.domain.text.untrusted_json import one_line
 from provd.system.files import sync_path
-
-T = TypeVar("T")
 
 LARGEST_CHUNK = 1 << 20
 """Bytes per request: the server's limit for all bodies, because it reads them before authentication. Chunks
@@ -147,7 +144,7 @@ class Uploads:
         uploads = await self._in_thread(self._load)
         self._known.update((upload.id, upload) for upload in uploads)
 
-    async def _in_thread(self, work: Callable[[], T]) -> T:
+    async def _in_thread[T](self, work: Callable[[], T]) -> T:
         """Run `work` in a worker thread, and convert an `OSError` to `Refused`."""
         try:
             return await trio.to_thread.run_sync(work, limiter=self._threads)
@@ -227,5 +224,5 @@ def _read(directory: Path) -> Upload | None:
             offset = (directory / "data").stat().st_size // SYNC_BYTES * SYNC_BYTES
             os.truncate(directory / "data", offset)
         return Upload(id=directory.name, offset=offset, **metadata)
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         return None

@@ -137,7 +137,7 @@ async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> bool:
                 done = await session.run(restart_command())
                 if not (state := done.stdout.strip()) and done.exit_status == 0:
                     return reported
-        except (AuthRefused, HostKeyMismatch):
+        except AuthRefused, HostKeyMismatch:
             raise
         except SshFailed:
             pass  # the reboot ended the connection

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from ipaddress import ip_address
-from typing import Annotated, TypeVar
+from typing import Annotated
 
 from attrs import Factory, evolve, frozen
 from cattrs import override
@@ -31,7 +31,6 @@ from provd.domain.text.input_parser import InputErrors, KeyPath
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line, parse_json
 
-T = TypeVar("T")
 Objects = tuple[Mapping[str, object], ...]
 
 PARSER = input_parser.new_parser(strict=False)
@@ -471,7 +470,7 @@ def parse_phone_home(body: bytes) -> PhoneHome:
     return _parse(PhoneHome, body)
 
 
-def _parse(kind: type[T], body: bytes) -> T:
+def _parse[T](kind: type[T], body: bytes) -> T:
     """Parse a JSON body into the class `kind`, whose fields may name nested keys as `section.key`.
 
     Raises `BadDocument`.

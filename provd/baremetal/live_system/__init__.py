@@ -4,7 +4,7 @@ It needs no kernel and no drivers of its own. `live.img` is the installer's init
 Linux unpacks over it:
 
 1. drivers for NICs and disks, from the kernel package on the ISO (`images/drivers.py`),
-2. `guest/`, busybox, and other programs of provd's machine, below /provd (`system.py`),
+2. `guest/`, busybox, and other programs from Debian's amd64 packages, below /provd (`system.py`),
 3. /provd/settings: shell variables for one operation (`settings.py`).
 
 `guest/init` is the first process. It runs `guest/tasks/TASK.sh` with /provd as root directory, when the
@@ -15,8 +15,8 @@ machine off; any other reboots it.
 `guest/relay.sh` goes on beside the installer. It sends the reports `installer-disks` and `installer-log`.
 Until the installer has an answer file, it asks with `no-answer` whether to reboot the machine.
 When the boot loader starts the installer directly, its initrd has only 2 and 3, without a task, for the
-relay. In both cases, `guest/dhcp-timeout.sh` raises the installer's DHCP timeout. Without a busybox for the
-machine, as on arm64, there is no relay, and `guest/plain-init.sh` runs only that script.
+relay. In both cases, `guest/dhcp-timeout.sh` raises the installer's DHCP timeout. A host with an arm64
+processor gets no relay, and `guest/plain-init.sh` runs only that script.
 
 To add a task, add a script, and pass its name and variables to `settings_archive`. `guest/functions.sh` has
 functions for all tasks, such as:

@@ -29,6 +29,7 @@ from provd.domain.lifecycle import State
 from provd.store import hosts
 from provd.store.baremetal import power, wipes
 from provd.store.host_changes import AppState
+lazy from provd.baremetal.power.open_driver import open_driver  # few hosts have one
 
 POWER_SECONDS = 8.0
 """Time limit for the power driver of the host."""
@@ -184,8 +185,6 @@ class PowerControl:
                 )
         store = self.app_state.store
         password = self.passwords.find(self.app_state.store, host, settings)
-        from provd.baremetal.power.open_driver import open_driver  # few hosts have one
-
         return open_driver(settings, password, store)
 
 

@@ -17,7 +17,7 @@ PACKAGES = {"ipmitool": "ipmitool", "fence": "fence-agents"}
 
 async def run(
     command: Sequence[str], *, stdin: str = "", environ: Mapping[str, str] | None = None
-) -> "CompletedProcess[bytes]":
+) -> CompletedProcess[bytes]:
     """Run a program in a minimal environment, and return its output and exit status, whatever that is.
 
     Raises `PowerFailed` if the program cannot be started, or prints too much.
@@ -40,7 +40,7 @@ async def run(
         raise PowerFailed(f"{command[0]} cannot be started: {os.strerror(exc.errno or 0)}") from exc
 
 
-def failure(command: str, done: "CompletedProcess[bytes]", password: Secret | None) -> PowerFailed:
+def failure(command: str, done: CompletedProcess[bytes], password: Secret | None) -> PowerFailed:
     """Return the error for a failed program, with the last lines that it printed and the password removed."""
     printed = (done.stderr + b"\n" + done.stdout).decode(errors="replace")
     lines = [line.strip() for line in printed.splitlines() if line.strip()]

@@ -2,7 +2,7 @@
 
 from collections.abc import AsyncIterator, Iterator, Mapping
 from contextlib import asynccontextmanager, suppress
-from typing import Any, TypeVar
+from typing import Any
 
 import trio
 from attrs import define, evolve, field, frozen
@@ -25,8 +25,6 @@ from provd.domain.text.secrets import Secret, without
 from provd.domain.text.untrusted_json import one_line, parse_json
 from provd.store.database import Store
 from provd.system.http.http_client import URL, AsyncClient, Response
-
-T = TypeVar("T")
 
 PARSER = new_parser(strict=False)
 STATES = {"On": PowerState.ON, "Off": PowerState.OFF}
@@ -91,7 +89,7 @@ class RedfishDriver:
             raise failures[0]
 
     @asynccontextmanager
-    async def _connect(self) -> AsyncIterator["Bmc"]:
+    async def _connect(self) -> AsyncIterator[Bmc]:
         """Yield a client for the BMC's Redfish API, with its pinned certificate."""
         async with open_pinned(self.store, self.settings.url) as client:
             client.headers["Accept-Encoding"] = "identity"  # Compression changes the ETag of some BMCs.
@@ -240,12 +238,12 @@ class Bmc:
             )
         try:
             reason = parse(ErrorBody, parse_json(response.content), PARSER).error.text
-        except (BadDocument, InputErrors):
+        except BadDocument, InputErrors:
             reason = response.text
         reason = one_line(without(self.password, reason), 300) or response.reason_phrase
         return PowerFailed(f"{self.settings.url} answered {response.status_code}: {reason}")
 
-    async def _get(self, path: str, kind: type[T]) -> T:
+    async def _get[T](self, path: str, kind: type[T]) -> T:
         """Fetch a Redfish document and parse it into `kind`. Raises `PowerFailed`."""
         response = await self.request("GET", path)
         self.check(response)

@@ -3,6 +3,8 @@
 import re
 from functools import lru_cache
 
+lazy from scapy.libs.manuf import DATA  # `scapy.data` has a dictionary of it that takes 30 MiB.
+
 from provd.domain.hosts import Mac
 
 LOCALLY_ADMINISTERED = 0x02
@@ -19,9 +21,6 @@ def vendor_of(mac: Mac) -> str:
         return name
     if int(mac.text[:2], 16) & LOCALLY_ADMINISTERED:
         return "locally administered"
-    # Here, because it is rarely needed. `scapy.data` has a dictionary of it that takes 30 MiB.
-    from scapy.libs.manuf import DATA
-
     for block in blocks(mac.text.upper()):
         if line := re.search(rf"\n{block}\s.*\t(.*)", DATA):
             return line[1]

@@ -14,8 +14,6 @@ from typing import cast
 import trio
 from attrs import field, frozen
 
-# Python 3.11 has no socket.IP_PKTINFO; 8 is the value on Linux.
-IP_PKTINFO: int = getattr(stdlib, "IP_PKTINFO", 8)
 IP_MTU_DISCOVER = 10
 IP_PMTUDISC_DONT = 0
 
@@ -79,7 +77,7 @@ def prepare(sock: trio.socket.SocketType, *, broadcast: bool) -> None:
     if broadcast:
         sock.setsockopt(stdlib.SOL_SOCKET, stdlib.SO_BROADCAST, 1)
     sock.setsockopt(stdlib.SOL_SOCKET, stdlib.SO_RCVBUF, LARGEST_QUEUE)
-    sock.setsockopt(stdlib.IPPROTO_IP, IP_PKTINFO, 1)
+    sock.setsockopt(stdlib.IPPROTO_IP, stdlib.IP_PKTINFO, 1)
     sock.setsockopt(stdlib.IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT)
     sock.setsockopt(stdlib.IPPROTO_IP, stdlib.IP_TOS, 0xC0)
 
@@ -98,7 +96,7 @@ def parse_datagram(
     """Build a `Datagram` from the result of recvmsg."""
     host, port = cast(tuple[str, int], peer)
     for level, kind, content in ancillary:
-        if level == stdlib.IPPROTO_IP and kind == IP_PKTINFO and len(content) == PACKET_INFO.size:
+        if level == stdlib.IPPROTO_IP and kind == stdlib.IP_PKTINFO and len(content) == PACKET_INFO.size:
             ifindex, local, target = PACKET_INFO.unpack(content)
             return Datagram(
                 data=data,
@@ -148,4 +146,4 @@ def checksum(content: bytes) -> int:
 def source_ancillary(source: IPv4Address, ifindex: int) -> list[tuple[int, int, bytes]]:
     """Return the ancillary data for sendmsg that selects the source address and interface."""
     info = PACKET_INFO.pack(ifindex, source.packed, UNSPECIFIED.packed)
-    return [(stdlib.IPPROTO_IP, IP_PKTINFO, info)]
+    return [(stdlib.IPPROTO_IP, stdlib.IP_PKTINFO, info)]

@@ -9,6 +9,7 @@ from provd.cli.client import Client
 from provd.cli.errors import Failed
 from provd.cli.output import age, minute, output_option, print_json, print_table
 from provd.domain.roles import Role
+lazy from provd.cli.offline import create_sign_in_link
 
 HOURS = {"h": 1, "d": 24}
 ROLE = click.Choice([role.value for role in Role])
@@ -21,8 +22,6 @@ ROLE = click.Choice([role.value for role in Role])
 def sign_in(client: Client, user: str | None, role: str) -> None:
     """Print a link that signs in one browser."""
     if client.is_offline:
-        from provd.cli.offline import create_sign_in_link
-
         link = create_sign_in_link(client.config_file, user or "", Role(role))
     else:
         link = client.post("/api/sign-in-links", {"user": user, "role": role}, returns=views.LinkView)

@@ -7,6 +7,8 @@ import click
 from provd.cli.client import Client
 from provd.cli.output import confirm, yes_option
 from provd.cli.output_file import FILE, describe_file, writing
+lazy from provd.cli.admin.after_restore import find_missing
+lazy from provd.cli.offline import restore_backup, save_backup
 
 
 @click.command()
@@ -20,8 +22,6 @@ def backup(client: Client, file: Path) -> None:
     """
     with writing(file, ["backup"]) as target:
         if client.is_offline:
-            from provd.cli.offline import save_backup
-
             save_backup(client.config_file, target)
         else:
             with client.stream("/api/backup") as response:
@@ -44,9 +44,6 @@ def restore(client: Client, file: Path, yes: bool) -> None:
     The command lists what this machine still lacks, such as the database key and the images.
     FILE can be - for stdin.
     """
-    from provd.cli.admin.after_restore import find_missing
-    from provd.cli.offline import restore_backup
-
     confirm("This replaces provd's database on this machine. Continue?", yes)
     kept, paused = restore_backup(client.config_file, file)
     click.echo(

@@ -14,6 +14,8 @@ from provd.cli.output_file import FILE, STDOUT, default_file, describe_file, wri
 from provd.domain.errors import ConfigError
 from provd.system import clock
 from provd.web.fault_report import FILE_NAME
+lazy from provd.cli import offline
+lazy from provd.domain.checks import checks_view
 
 REPORT_SECONDS = 60.0
 """The read timeout for a fault report. The doctor's checks take up to 20 seconds."""
@@ -43,9 +45,7 @@ def doctor(client: Client, router: str | None, no_probe: bool, listen: float, ou
         click.echo(router_settings(client, router))
         return
     if client.is_offline:
-        from provd.cli.offline import examine_network
-
-        found = examine_network(client.config_file, None if no_probe else listen)
+        found = offline.examine_network(client.config_file, None if no_probe else listen)
     else:
         try:
             found = client.request("GET" if no_probe else "POST", "/api/doctor", returns=views.DoctorView)
@@ -70,9 +70,7 @@ def router_settings(client: Client, name: str) -> str:
     Raises `Failed` for an unknown router.
     """
     if client.is_offline:
-        from provd.cli.offline import list_routers
-
-        routers = list_routers(client.config_file)
+        routers = offline.list_routers(client.config_file)
     else:
         routers = client.get("/api/doctor/routers", returns=views.RouterList)["routers"]
     known = {router["key"]: router for router in routers}
@@ -125,9 +123,7 @@ def report(client: Client, operation: str | None, output: Path | None, public: b
 def report_text(client: Client, operation: str | None, *, public: bool = False) -> str:
     """Return the text of a fault report: from the daemon, or else made from this machine's files."""
     if why := why_unavailable(client):
-        from provd.cli.offline import fault_report
-
-        return fault_report(client.config_file, operation, why, public=public)
+        return offline.fault_report(client.config_file, operation, why, public=public)
     with suppress(Failed):  # It has just run, or the role is `view`. The report has recent results anyway.
         client.post("/api/doctor")
     with client.stream(
@@ -163,10 +159,7 @@ def check_config(client: Client) -> None:
     Reports file, line, key and reason of every mistake. The exit code is 2 if there is one. Otherwise
     it ends with what a rebuild still needs.
     """
-    from provd.cli.offline import check_config
-    from provd.domain.checks import checks_view
-
-    text, lacking = check_config(client.config_file)
+    text, lacking = offline.check_config(client.config_file)
     click.echo(text)
     verdict = "Warning: the configuration is valid, but not complete."
     print_checks(checks_view(lacking), verdict if lacking else "OK: the configuration is complete.")

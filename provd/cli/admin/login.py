@@ -18,6 +18,7 @@ from provd.cli.output import confirm, yes_option
 from provd.cli.output_file import writing
 from provd.domain.errors import Invalid
 from provd.system import clock
+lazy from provd.config.fields import fingerprint
 
 POLL_SECONDS = 1.0
 
@@ -86,8 +87,6 @@ def trusted_certificate(url: str, expected: str | None, yes: bool) -> str:
 
 def is_same_fingerprint(typed: str, found: str) -> bool:
     """Whether a fingerprint that the user typed, in any accepted format, equals the actual one."""
-    from provd.config.fields import fingerprint
-
     try:
         return fingerprint(typed) == found
     except Invalid:

@@ -3,6 +3,8 @@
 import click
 
 from provd.cli.errors import Failed
+lazy from provd.admin.manual.pages import pages, text_of
+lazy from provd.admin.manual.search import search
 
 
 @click.command()
@@ -10,8 +12,6 @@ from provd.cli.errors import Failed
 @click.option("--search", "query", metavar="WORDS", help="List the sections that have these words.")
 def manual(page: str | None, query: str | None) -> None:
     """Read the manual. Without PAGE, list its pages."""
-    from provd.admin.manual.pages import pages, text_of
-
     known = pages()
     name = (page or "").removesuffix(".md")
     if query is not None:
@@ -31,8 +31,6 @@ def print_matches(query: str) -> None:
 
     Raises `Failed` if there is none.
     """
-    from provd.admin.manual.search import search
-
     if not (matches := search(query)):
         raise Failed(f"The manual has nothing on {query!r}. `provd manual` lists its pages")
     for match in matches:

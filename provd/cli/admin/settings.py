@@ -29,6 +29,10 @@ from provd.cli.output import (
     read_password,
     yes_option,
 )
+lazy from provd.cli.offline import unset_settings
+lazy from provd.config.server_types import ServerType
+lazy from provd.config.yaml_file import LARGEST_FILE, Document
+lazy from provd.system.small_files import decode_text, read_at_most
 
 API = "/api/settings"
 GUIDE = {"skip-network-boot": "without_network_boot", "close": "closed", "open": "open"}
@@ -70,10 +74,6 @@ def set_value(client: Client, key: str, values: tuple[str, ...], file: IO[bytes]
 
     A list takes several values. server_types.NAME and notify.NAME take a YAML mapping.
     """
-    from provd.config.server_types import ServerType
-    from provd.config.yaml_file import LARGEST_FILE, Document
-    from provd.system.small_files import decode_text, read_at_most
-
     if bool(values) == (file is not None):
         raise WrongUse("Give either a value or --file")
     if len(values) > 1 and key not in LISTS:
@@ -102,8 +102,6 @@ def unset(client: Client, keys: tuple[str, ...]) -> None:
     """Remove stored values, so that the defaults apply. Also works while provd is stopped."""
     done = f"Nothing is stored for {', '.join(keys)} now"
     if client.is_offline:
-        from provd.cli.offline import unset_settings
-
         unset_settings(client.config_file, keys)
         click.echo(done, err=True)
         return

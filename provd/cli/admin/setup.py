@@ -4,6 +4,8 @@ import click
 
 from provd.cli.errors import Failed, WrongUse
 from provd.cli.output import confirm, yes_option
+lazy from provd.setup import actions
+lazy from provd.setup.machine import SetupFailed, SetupTarget
 
 
 @click.command()
@@ -18,9 +20,6 @@ def setup(no_start: bool, rollback: bool, remove: bool, purge: bool, yes: bool) 
     Run it as root after `pip install`, also for an update. It installs the Debian packages that provd needs,
     creates the user provd, and copies the program to /opt/provd. It changes no configuration.
     """
-    from provd.setup import actions
-    from provd.setup.machine import SetupFailed, SetupTarget
-
     if no_start + rollback + remove + purge > 1:
         raise WrongUse("Use only one of --no-start, --rollback, --remove and --purge")
     if purge:

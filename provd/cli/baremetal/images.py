@@ -4,10 +4,13 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 from attrs import frozen
+lazy from rich.console import Console
+lazy from rich.live import Live
+lazy from rich.progress_bar import ProgressBar
+lazy from rich.table import Table
 
 from provd.baremetal.images.import_progress import ImportProgress
 from provd.cli import views
@@ -18,9 +21,7 @@ from provd.domain.baremetal.processors import Processor
 from provd.domain.provisioning.products import Product
 from provd.domain.text.wording import duration, size
 from provd.system import clock
-
-if TYPE_CHECKING:
-    from rich.table import Table
+lazy from provd.cli import offline
 
 POLL_SECONDS = 0.2
 
@@ -159,8 +160,6 @@ def import_image(
     within a day.
     """
     if client.is_offline:
-        from provd.cli import offline
-
         with progress_bar("Importing") as progress:
             imported = offline.import_image(client.config_file, file, sha256, name, make_default, progress)
     else:
@@ -272,9 +271,6 @@ def progress_bar(title: str) -> Iterator[ImportProgress]:
         if not sys.stderr.isatty():
             yield progress
             return
-        from rich.console import Console
-        from rich.live import Live
-
         with Live(TransferBar(title, progress), console=Console(stderr=True), transient=True):
             yield progress
     except KeyboardInterrupt:
@@ -289,10 +285,7 @@ class TransferBar:
     title: str
     progress: ImportProgress
 
-    def __rich__(self) -> "Table":
-        from rich.progress_bar import ProgressBar
-        from rich.table import Table
-
+    def __rich__(self) -> Table:
         progress = self.progress
         grid = Table.grid(padding=(0, 1))
         left = f"{duration(progress.seconds_left)} left" if progress.seconds_left is not None else ""

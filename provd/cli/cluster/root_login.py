@@ -2,19 +2,20 @@
 
 import sys
 from collections.abc import Callable
+from typing import Any
 
 import click
 
 from provd.cli import views
-from provd.cli.client import Client, Json, View
+from provd.cli.client import Client, Json
 from provd.cli.errors import WrongUse
-from provd.cli.output import Command, password_option
+from provd.cli.output import password_option
 
 PATH = "/api/cluster/connection"
 CORRECTIONS = 3
 
 
-def login_options(command: Command) -> Command:
+def login_options[Command: Callable[..., Any]](command: Command) -> Command:
     """Add the options of a root login: `--fingerprint`, `--password-file` and `--second-factor`."""
     fingerprint = click.option(
         "--fingerprint", help="SHA-256 of the node's certificate. Default: show it, and ask."
@@ -68,7 +69,7 @@ def confirm_fingerprint(address: str, fingerprint: str, advice: str) -> None:
     click.confirm(f"{shown} Is it the same?", abort=True, err=True)
 
 
-def retry_login(login: Json, send: Callable[[], View]) -> View:
+def retry_login[View](login: Json, send: Callable[[], View]) -> View:
     """Call `send`, whose request contains `login`, and return its response.
 
     On a terminal, it prompts after a wrong password or a missing second factor, updates `login`, and tries

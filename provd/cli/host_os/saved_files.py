@@ -11,7 +11,7 @@ from typing import IO
 import click
 
 from provd.cli import views
-from provd.cli.client import Client, View
+from provd.cli.client import Client
 from provd.cli.errors import Failed, Unreachable, WrongUse
 from provd.cli.host_os.kept_copies import amount_and_expiry, delete_copy, owner_id, print_copies
 from provd.cli.output import (
@@ -103,7 +103,7 @@ def files(
     wanted = f"/{escaped(unescaped(path or ''))}"
     source, against = (text and _resolve_source(client, api, text) for text in (source, against))
 
-    def show(found: View, print_text: Callable[[View], None]) -> None:
+    def show[View](found: View, print_text: Callable[[View], None]) -> None:
         if output == "json":
             print_json(found)
         else:

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import IO
 
 import click
+lazy import yaml
 
 from provd.cli import views
 from provd.cli.client import Client
@@ -15,6 +16,9 @@ from provd.cli.output import WIDEST, confirm, output_option, print_json, print_t
 from provd.cli.output_file import FILE, STDOUT, writing
 from provd.domain.checks import blocked, check_view
 from provd.domain.errors import ConfigError
+lazy from provd.config.yaml_file import Document
+lazy from provd.domain.text.input_parser import MAX_ITEMS
+lazy from provd.provisioning.hosts.declared import HostsFile
 
 LARGEST_FILE = 1024 * 1024
 FORMATS = {
@@ -37,10 +41,6 @@ def apply(client: Client, file: IO[bytes], dry_run: bool, yes: bool, output: str
     Shows all changes and asks before it makes them. Never starts a rebuild and never removes a host. FILE is
     YAML or JSON as `provd export` writes it, or - for stdin.
     """
-    from provd.config.yaml_file import Document
-    from provd.domain.text.input_parser import MAX_ITEMS
-    from provd.provisioning.hosts.declared import HostsFile
-
     document = Document(Path(file.name), file, LARGEST_FILE)
     if not document.values:
         raise ConfigError(f"{file.name}: is empty. It needs a list `hosts`, as `provd export` writes it")
@@ -144,7 +144,5 @@ def _exported(client: Client, output: str) -> str:
             return response.read().decode()
     document = client.get(FORMATS[output])
     if output == "yaml":
-        import yaml
-
         return yaml.safe_dump(document, allow_unicode=True, sort_keys=False, width=WIDEST)
     return json.dumps(document, indent=2, ensure_ascii=False) + "\n"

@@ -3,6 +3,7 @@
 from typing import cast
 
 import click
+lazy import yaml  # the other commands start faster without it
 
 from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
@@ -198,8 +199,6 @@ def adopt(client: Client, host: str, yes: bool) -> None:
     Shows its network, DNS and time servers, kernel arguments and repositories, and asks for confirmation.
     You can change them in the profile afterwards.
     """
-    import yaml  # the other commands start faster without it
-
     found = client.host(host)
     path = f"/api/hosts/{found['id']}"
     present = client.get(f"{path}/present-options", returns=views.PresentView)

@@ -1,6 +1,7 @@
 """`provd host rebuild`, and `provd preflight`, which only runs its checks."""
 
 import sys
+from collections.abc import Callable
 from functools import partial
 from typing import Any, NoReturn
 
@@ -13,7 +14,6 @@ from provd.cli.consents import ask_consents, missing_options, to_go_on
 from provd.cli.errors import Blocked, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
-    Command,
     can_ask,
     choose,
     confirm_plan,
@@ -40,6 +40,7 @@ from provd.cli.provisioning.restore_preview import (
 from provd.cli.provisioning.wipe import discarded_guests_clause
 from provd.cli.words import guest_labels
 from provd.domain.text.labels import check_words
+lazy from provd.cli.commands import find  # It loads this module.
 
 PLACES = {"same": "Same disk", "disk": "New disk", "machine": "New machine"}
 GUEST_OPTIONS = {
@@ -63,7 +64,7 @@ backup_storage_option = click.option(
 )
 
 
-def rebuild_options(command: Command) -> Command:
+def rebuild_options[Command: Callable[..., Any]](command: Command) -> Command:
     """Add the options that `rebuild` and `preflight` share, because they change the result of the checks."""
     options = (
         click.option(
@@ -212,8 +213,6 @@ def rebuild(
 
 def _change_hardware(host: views.HostView, choices: Json, *, verbose: bool) -> None:
     """Run the command that puts a node on a new disk or machine: `move` if it runs, and else `recover`."""
-    from provd.cli.commands import find  # It loads this module.
-
     is_down = host["health"] is not None and host["health"]["status"] == "offline"
     command = find("host recover" if is_down else "host move")
     words = [host["hostname"], "--wait", *(["--verbose"] if verbose else [])]

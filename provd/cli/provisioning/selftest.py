@@ -8,6 +8,7 @@ from provd.cli.errors import Blocked, WrongUse
 from provd.cli.follow import check_outcome
 from provd.cli.output import complete_host, confirm, output_option, print_checks, print_json, yes_option
 from provd.cli.timeout import timeout_option
+lazy from provd.cli.wait import wait
 
 PATH = "/api/selftests"
 
@@ -76,8 +77,6 @@ def _finish(client: Client, operation: views.OperationView, waits: bool, output:
     """
     number = operation["id"]
     if waits:
-        from provd.cli.wait import wait
-
         operation = wait(client, operation, output)
     result = client.get(f"{PATH}/{number}", returns=views.SelftestView)
     if output == "json":

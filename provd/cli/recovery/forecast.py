@@ -5,7 +5,6 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 from itertools import groupby
 from pathlib import Path
-from typing import TypeVar
 
 import click
 from cattrs.preconf.json import make_converter
@@ -30,8 +29,7 @@ from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, NodeForecast, Scenario
 from provd.domain.text import wording
 from provd.domain.text.wording import listed
-
-T = TypeVar("T")
+lazy from provd.cli.recovery.first_look import INSTALLING_ADDS, look_over_ssh
 
 PATH = "/api/recovery"
 _RESULTS = {None: "ok", "loss": "blocked", "unknown": "unknown", "note": "note"}
@@ -70,8 +68,6 @@ def check(
     if destination is None and (html or verbose):
         raise WrongUse("--html and --verbose need --ssh")
     if destination is not None:
-        from provd.cli.recovery.first_look import INSTALLING_ADDS, look_over_ssh
-
         found = look_over_ssh(destination, host, html, verbose=verbose)
         last_line = INSTALLING_ADDS
     else:
@@ -199,7 +195,7 @@ def _print_details(node: NodeForecast) -> None:
         _print_wrapped("  - ", note)
 
 
-def _by_result(
+def _by_result[T](
     node: NodeForecast, results: Callable[[Scenario], Collection[tuple[str, T]]]
 ) -> list[tuple[T, str, str]]:
     """Group the guests. Returns each result, the part whose loss causes it, and the guests that have it."""
@@ -233,7 +229,7 @@ def _guest_remark(guest: GuestForecast) -> str:
     )
 
 
-def _merged(node: NodeForecast, items: Callable[[Scenario], Collection[T]]) -> Iterator[tuple[T, str]]:
+def _merged[T](node: NodeForecast, items: Callable[[Scenario], Collection[T]]) -> Iterator[tuple[T, str]]:
     """Yield each item of a node's scenarios once, with the part whose loss causes it.
 
     The part is the system disk or the whole machine. It is empty if all scenarios have the item.

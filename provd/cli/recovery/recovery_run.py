@@ -303,7 +303,7 @@ class Recovery:
             if started := rescue.start_rescue(self.client, path, plan, asked, accepts=accepts, yes=self.yes):
                 self.consents |= asked
                 self._follow(started)
-        except (click.Abort, Failed):
+        except click.Abort, Failed:
             click.echo(f"For a new plan, run `provd host recover {self.name}` again.", err=True)
             click.echo(f"To go on without a rescue: provd host replace {self.name}", err=True)
             raise

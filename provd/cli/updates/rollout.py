@@ -13,6 +13,7 @@ from provd.cli.timeout import seconds_left, stopped_waiting
 from provd.cli.updates.window import with_zone
 from provd.cli.words import kind_of
 from provd.system import clock
+lazy from provd.cli.wait import wait
 
 ROLLOUT = "/api/cluster/renewal"
 CONTINUES = "The rollout continues. To pause it: provd cluster rollout pause"
@@ -125,8 +126,6 @@ def _rollout_of(status: views.RenewalStatus) -> views.RenewalView:
 
 def _follow(client: Client, found: views.RenewalStatus) -> views.RenewalStatus:
     """Show the operation of each node of a rollout, and return its state when it has ended or paused."""
-    from provd.cli.wait import wait
-
     start = _rollout_of(found)["started_at"]
     reason = None
     while (rollout := _rollout_of(found))["started_at"] == start:

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable
 from datetime import datetime
-from typing import TypeVar
 
 import click
 
@@ -10,11 +9,10 @@ from provd.cli.client import Json
 from provd.cli.errors import WrongUse
 from provd.cli.output import minute
 from provd.system import clock
+lazy from provd.system.time_zone import local_zone_name
 
-F = TypeVar("F", bound=Callable[..., object])
 
-
-def window_options(command: F) -> F:
+def window_options[F: Callable[..., object]](command: F) -> F:
     between = click.option("--between", "window", metavar="22:00-06:00", help="Begin with a node only then.")
     zone = click.option("--timezone", metavar="Europe/Vienna", help="Of --between. Default: this machine's.")
     return between(zone(command))
@@ -29,8 +27,6 @@ def window_fields(window: str | None, timezone: str | None) -> Json:
 
 def own_zone() -> str:
     """Return the name of this machine's time zone. Raises `WrongUse` if it has none."""
-    from provd.system.time_zone import local_zone_name
-
     if (name := local_zone_name(clock.now())) is None:
         raise WrongUse("This machine's time zone has no name. Add one, like --timezone Europe/Vienna")
     return name

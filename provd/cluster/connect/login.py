@@ -86,6 +86,6 @@ def offered(ticket: Ticket) -> list[str]:
     found = re.match(r"PVE:!tfa!([^:]*):", ticket.ticket)
     try:
         challenge = json.loads(unquote(found[1])) if found else None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         challenge = None
     return [kind for kind in KINDS if not isinstance(challenge, dict) or challenge.get(kind)]

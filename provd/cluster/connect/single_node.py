@@ -43,7 +43,7 @@ class ClusterOfOne:
     """
 
     @classmethod
-    def plan(cls, status: ClusterStatus, name: str) -> "ClusterOfOne":
+    def plan(cls, status: ClusterStatus, name: str) -> ClusterOfOne:
         """Return the plan for the standalone node with this status. Raises `Conflict` without an address."""
         [node] = status.nodes
         if node.ip is None:

@@ -54,7 +54,7 @@ async def lasting_rescue(
         return None
     try:
         age = await read_heartbeat_age(partial(admin.run, avoid=node), node)
-    except (ClusterFailed, SshFailed):
+    except ClusterFailed, SshFailed:
         return None
     return rescue if age is not None and age >= int(seconds) else None
 

@@ -7,7 +7,6 @@ from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from itertools import compress
 from pathlib import PurePosixPath
-from types import MappingProxyType
 
 from attrs import evolve, frozen
 
@@ -48,7 +47,7 @@ async def read_recoveries(
     others: Collection[int] = (),
     *,
     dead: DeadNode | None = None,
-    backed_up_guests: Mapping[int, BackedUpGuest] = MappingProxyType({}),
+    backed_up_guests: Mapping[int, BackedUpGuest] = frozendict(),
     api: ApiReader | None = None,
 ) -> Sequence[GuestRecovery]:
     """Return the recovery options of the guests on `node`, and of the `others` wherever they are.
@@ -90,7 +89,7 @@ class RecoveryReader(GuestQuery):
         dead: DeadNode | None = None,
         defined: Mapping[str, StorageDefinition] | None = None,
         api: ApiReader | None = None,
-    ) -> tuple[Sequence[StoredGuest], "RecoveryReader"]:
+    ) -> tuple[Sequence[StoredGuest], RecoveryReader]:
         """Read the guests of `node` and the `others`, and return them with a reader for them.
 
         `defined` has the storages, if they were just read. The readers of one dry run share their answers.

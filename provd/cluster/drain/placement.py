@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from enum import StrEnum
-from types import MappingProxyType
 
 from attrs import evolve, frozen
 
@@ -51,7 +50,7 @@ def plan(
     nodes: Sequence[str],
     *,
     by_ha: Collection[int] = (),
-    refusals: Refusals = MappingProxyType({}),
+    refusals: Refusals = frozendict(),
 ) -> Sequence[Placement]:
     """Choose a target among the nodes `nodes` for each guest, and return them in the order of their moves.
 

@@ -1,7 +1,6 @@
 """Decides what becomes of each guest of the node. The checks, the move and the final check use this plan."""
 
 from collections.abc import Iterator, Sequence
-from types import MappingProxyType
 
 from attrs import evolve, frozen
 
@@ -63,7 +62,7 @@ class GuestPlan:
 def plan_guests(
     stop_request: StopRequest,
     facts: StopFacts,
-    refusals: Refusals = MappingProxyType({}),
+    refusals: Refusals = frozendict(),
     *,
     after_ha: bool = False,
 ) -> GuestPlan:

@@ -59,7 +59,7 @@ async def mark_start_unfinished(context: Context) -> None:
     try:
         with trio.fail_after(LIST_SECONDS):
             guests = await _starting_at_boot(context)
-    except (ClusterFailed, SshFailed, trio.TooSlowError):
+    except ClusterFailed, SshFailed, trio.TooSlowError:
         await context.mark_unfinished(START_GUESTS.name, _ALL_PENDING)
     else:
         await _mark_unfinished(context, (guest.vmid for guest in guests))

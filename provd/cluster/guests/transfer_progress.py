@@ -31,7 +31,7 @@ class TransferProgress:
     moved_bytes: int = 0
     log_bytes: int = 0
 
-    def differs_from(self, earlier: "TransferProgress") -> bool:
+    def differs_from(self, earlier: TransferProgress) -> bool:
         """Whether the log has changed since `earlier`, or more than `IDLE_BYTES` have moved."""
         return self.log_bytes != earlier.log_bytes or abs(self.moved_bytes - earlier.moved_bytes) > IDLE_BYTES
 

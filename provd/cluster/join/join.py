@@ -139,7 +139,7 @@ class ClusterJoin:
             while True:
                 try:
                     return await self._add(context, addresses, session)
-                except (JoinFailed, LoginRefused, ManualStepNeeded):
+                except JoinFailed, LoginRefused, ManualStepNeeded:
                     raise
                 except ClusterFailed as exc:
                     if str(exc) != failure:

@@ -131,7 +131,7 @@ async def open_cluster_files(old_system: SystemReader, backup: ConfigBackup) -> 
         files = cluster_part(await old_system.backup_files.open(backup))
     except StoreUnavailable:
         raise
-    except (StoreError, ProfileFailed):
+    except StoreError, ProfileFailed:
         return None
     if files is None:
         return None

@@ -70,7 +70,7 @@ async def _repeat(
                 step = await next_step()
                 if step is None:
                     return
-            except (LoginRefused, ManualStepNeeded):
+            except LoginRefused, ManualStepNeeded:
                 raise
             except ClusterFailed as exc:
                 failure = str(exc)

@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping, Sequence
 from enum import Enum, auto
-from types import MappingProxyType
 
 from attrs import Factory, frozen
 
@@ -136,7 +135,7 @@ class StopFacts:
     """The guests that provd has begun to move, and may have shut down for that."""
     machine: Identity | None = None
     """The hardware of the running node. None if provd could not log in to it."""
-    contents: Mapping[str, Sequence[Content]] = MappingProxyType({})
+    contents: Mapping[str, Sequence[Content]] = frozendict()
     """What is on each disk of the node, by its device. Empty if that is unknown."""
     migrations: Migrations | NoAnswer = NO_GUESTS
     """How the guests of the node can move. It is only read if provd moves them."""
@@ -144,9 +143,9 @@ class StopFacts:
     """The votes as corosync counts them on another node. None without an SSH key, or without another node."""
     configs: Mapping[int, GuestConfig] | NoAnswer | None = None
     """The configurations of all guests in the cluster. None without an SSH key."""
-    views: Mapping[str, NodeView | NoAnswer] = MappingProxyType({})
+    views: Mapping[str, NodeView | NoAnswer] = frozendict()
     """What the nodes report, by name: this one if it runs, and those whose guests use directories."""
-    backup_room: Mapping[str, int | NoAnswer] = MappingProxyType({})
+    backup_room: Mapping[str, int | NoAnswer] = frozendict()
     """The free bytes of the storages that can take final backups."""
     backup_rules: BackupRules | NoAnswer = Factory(lambda: NoAnswer("they were not needed"))
     fencing: Fencing | NoAnswer | None = None

@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 import trio
 from attrs import evolve, frozen
@@ -25,9 +25,6 @@ from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import Run, read_guests
 from provd.proxmox.read_limit import CLUSTER, reading
 
-F = TypeVar("F", bound=StopFacts)
-T = TypeVar("T")
-
 
 @frozen(eq=False)
 class StopFactsReader:
@@ -35,7 +32,7 @@ class StopFactsReader:
 
     admin: ClusterAdmin
 
-    async def add_to(self, facts: F, stop_request: StopRequest) -> F:
+    async def add_to[F: StopFacts](self, facts: F, stop_request: StopRequest) -> F:
         """Return the facts with what the nodes report over SSH, such as guest configurations and votes.
 
         Without an SSH key they stay as they are, so the conditions have only the survey.
@@ -90,7 +87,7 @@ class StopFactsReader:
                 nursery.start_soon(note_disks)
         return await self._add_backups(evolve(facts, **answers), stop_request, node.name)
 
-    async def _add_backups(self, facts: F, stop_request: StopRequest, node: str) -> F:
+    async def _add_backups[F: StopFacts](self, facts: F, stop_request: StopRequest, node: str) -> F:
         """Return the facts with the free space and the rules for final backups, if any guest needs one."""
         if (plan := BackupPlan.of(stop_request, facts)) is None or not plan.backed_up:
             return facts
@@ -167,7 +164,7 @@ class StopFactsReader:
         return views
 
 
-async def _answer(node: str, what: str, work: Callable[[], Awaitable[T]]) -> T | NoAnswer:
+async def _answer[T](node: str, what: str, work: Callable[[], Awaitable[T]]) -> T | NoAnswer:
     """Run a query within the time limit, and return its result, or why it has failed."""
     try:
         with reading(node, what):

@@ -64,7 +64,7 @@ class Away:
     """The guests that provd has shut down for an installation, and has not brought back."""
 
     @classmethod
-    def read(cls, db: Db, *, except_for: OperationId | None = None) -> "Away":
+    def read(cls, db: Db, *, except_for: OperationId | None = None) -> Away:
         """Read the unavailable nodes and the protected copies, ignoring the operation `except_for`."""
         return cls(
             changing=departures.changing(db, except_for=except_for),
@@ -82,7 +82,7 @@ class Away:
             receiving=guest_progress.receiving(db, except_for=except_for),
         )
 
-    def __or__(self, later: "Away") -> "Away":
+    def __or__(self, later: Away) -> Away:
         """Merge this reading with a later one, keeping the nodes and jobs that were busy in either.
 
         An answer of the cluster from between the two readings can still show the earlier state.

@@ -65,7 +65,7 @@ def _parse_undo(line: str) -> UndoFile | None:
     """Parse the content of a file. If provd has not written it, log that and return None."""
     try:
         undo = _PARSER.structure(json.loads(line), UndoFile)
-    except (ValueError, Invalid, BaseValidationError):
+    except ValueError, Invalid, BaseValidationError:
         undo = None
     if undo and len(undo.jobs) == 1 and re.fullmatch(rf"{undo.paused.vmid}-[0-9]+", undo.job_id):
         return undo

@@ -21,7 +21,7 @@ from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.placement.resources import read_offers
-from provd.proxmox.read.probe import ClusterObservation, Probe, T, each, run_on
+from provd.proxmox.read.probe import ClusterObservation, Probe, each, run_on
 from provd.proxmox.read.storage_definitions import read_storages
 
 
@@ -47,7 +47,7 @@ class HomeObservation:
         volumes = (self.home.verified(volume, guest) for volume in guest.volumes)
         return evolve(guest, volumes=tuple(filter(None, volumes)))
 
-    def with_status(self, vmid: int, *, runs: bool) -> "HomeObservation":
+    def with_status(self, vmid: int, *, runs: bool) -> HomeObservation:
         """Return the observation with the guest marked as running or stopped, unless it is paused.
 
         The list of the cluster is some seconds behind the guest's node.
@@ -142,7 +142,7 @@ async def _is_share_of_both(probe: Probe, home: str, place: tuple[str, str]) -> 
     return not isinstance(here, NoAnswer) and here.is_remote and here == there
 
 
-def _require_answer(answer: T | NoAnswer) -> T:
+def _require_answer[T](answer: T | NoAnswer) -> T:
     """Return the answer of a probe, or raise `ClusterFailed` if there is none."""
     if isinstance(answer, NoAnswer):
         raise ClusterFailed(answer.reason)

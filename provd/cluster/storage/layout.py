@@ -2,7 +2,6 @@
 
 from collections.abc import Collection, Iterable, Mapping
 from pathlib import PurePosixPath
-from types import MappingProxyType
 from typing import Self
 
 from attrs import Factory, evolve, field, frozen
@@ -44,15 +43,15 @@ class NodeLayout:
     """Where things are on one node. An unread field has its default. All names are untrusted text."""
 
     addresses: frozenset[str] = frozenset()
-    neighbours: Mapping[str, str] = MappingProxyType({})
+    neighbours: Mapping[str, str] = frozendict()
     """MAC addresses by IP address."""
-    hosts: Mapping[str, frozenset[str]] = MappingProxyType({})
+    hosts: Mapping[str, frozenset[str]] = frozendict()
     """The addresses of the names that it can resolve."""
-    paths: Mapping[str, str] = MappingProxyType({})
+    paths: Mapping[str, str] = frozendict()
     """The paths, shares, datastores and mappings that it was asked for, each as a path without links."""
-    mounts: Mapping[str, Mount] = MappingProxyType({})
+    mounts: Mapping[str, Mount] = frozendict()
     """By mount point."""
-    contents: Mapping[str, Collection[Content]] = MappingProxyType({})
+    contents: Mapping[str, Collection[Content]] = frozendict()
     """What is on each disk, by its device."""
     disks: Collection[Disk] = ()
     """The disks with their serial numbers, which resolve a link in /dev/disk without `paths`."""
@@ -93,9 +92,9 @@ class NodeLayout:
 class ClusterLayout:
     """The storages of a cluster, its infrastructure guests, and the layouts of its nodes."""
 
-    storages: Mapping[str, Storage] = MappingProxyType({})
+    storages: Mapping[str, Storage] = frozendict()
     infrastructure_guests: InfrastructureGuests = Factory(InfrastructureGuests)
-    nodes: Mapping[str, NodeLayout] = MappingProxyType({})
+    nodes: Mapping[str, NodeLayout] = frozendict()
     """The nodes that were read, by name in lower case."""
     _identified: dict[Service, tuple[Service, tuple[int, ...]]] = field(init=False, factory=dict)
 

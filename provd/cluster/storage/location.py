@@ -38,7 +38,7 @@ class Location:
     """The other disks of that node that it is known to be on."""
     may_be_shared: bool = False
     """It is marked as shared, so its disk may belong to a SAN. `survives` takes it for a local one."""
-    targets: tuple["Location", ...] = ()
+    targets: tuple[Location, ...] = ()
     """The iSCSI targets that it may be on. With multipath, a volume group does not name its own."""
     exported_by: frozenset[str] = frozenset()
     """The node that is its file server, and those that pass its share on, in lower case."""

@@ -50,7 +50,7 @@ class System:
             yield Observation.SEEN_PARTLY_DISABLED if self.needs_enabling else Observation.SEEN_NORMAL
 
     @classmethod
-    def parse(cls, done: Completed) -> "System":
+    def parse(cls, done: Completed) -> System:
         """Read the output of `command`. Raises `ClusterFailed`."""
         facts = named_facts(done)
         return cls(

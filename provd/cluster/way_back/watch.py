@@ -107,7 +107,7 @@ async def _is_unused(context: Context, record: WayBack, system: System) -> bool:
             await require_guests_off(context)
         except GuestChanged:
             raise
-        except (CannotInstall, ClusterFailed):
+        except CannotInstall, ClusterFailed:
             return False
     return True
 

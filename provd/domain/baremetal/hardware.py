@@ -8,7 +8,6 @@ erase them, and never their size. All values are untrusted text.
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import TypeVar
 
 from attrs import evolve, field, frozen
 
@@ -123,7 +122,7 @@ class Disk:
     """It has found a group `pve` with only the installer's volumes, among them the thin pool."""
 
     @classmethod
-    def of_udev(cls, properties: Mapping[str, object]) -> "Disk":
+    def of_udev(cls, properties: Mapping[str, object]) -> Disk:
         """Build a disk from its untrusted udev properties."""
 
         def text(key: str) -> str:
@@ -145,7 +144,7 @@ class Disk:
             usb=text("ID_BUS") == "usb" or "-usb" in text("ID_PATH"),
         )
 
-    def with_contents_of(self, other: "Disk") -> "Disk":
+    def with_contents_of(self, other: Disk) -> Disk:
         """Return the disk with all that another report says about what is on it."""
         return evolve(
             self,
@@ -157,7 +156,7 @@ class Disk:
             has_empty_pool=other.has_empty_pool,
         )
 
-    def without_contents(self) -> "Disk":
+    def without_contents(self) -> Disk:
         """Return the disk as one whose contents are unknown."""
         return self.with_contents_of(Disk(device=self.device))
 
@@ -296,17 +295,16 @@ def differences(before: Hardware, after: Hardware) -> Iterator[str]:
             yield f"firmware {disk.firmware} instead of {last} on {disk.described}"
 
 
-Part = TypeVar("Part", Disk, Link, Gpu)
-
-
-def _exchanged(name: str, before: tuple[Part, ...], after: tuple[Part, ...]) -> Iterator[str]:
+def _exchanged[Part: (Disk, Link, Gpu)](
+    name: str, before: tuple[Part, ...], after: tuple[Part, ...]
+) -> Iterator[str]:
     """Yield a phrase for each disk or NIC that is new or missing. Yields nothing if either list is empty."""
     if before and after:
         yield from (f"new {name} {part.described}" for part in _missing_in(before, after))
         yield from (f"missing {name} {part.described}" for part in _missing_in(after, before))
 
 
-def _missing_in(these: Iterable[Part], others: Iterable[Part]) -> Iterator[Part]:
+def _missing_in[Part: (Disk, Link, Gpu)](these: Iterable[Part], others: Iterable[Part]) -> Iterator[Part]:
     """Yield the parts of `others` that `these` lack. Parts with the same key are counted."""
     left = Counter(part.key for part in these)
     for part in others:

@@ -235,7 +235,7 @@ class HostIdentity:
         """Whether the known machine is confirmed and has the serial number or UUID of `label`."""
         return self.confirmed and self.known is not None and not label.labels.isdisjoint(self.known.labels)
 
-    def before_rebuild(self, running: Identity | None, *, trust_first: bool = False) -> "HostIdentity":
+    def before_rebuild(self, running: Identity | None, *, trust_first: bool = False) -> HostIdentity:
         """Return the record at the start of a rebuild, without an undecided machine.
 
         `running` is the machine of the node that is rebuilt, as its system reports it. It becomes the
@@ -246,7 +246,7 @@ class HostIdentity:
             return HostIdentity(known=running, confirmed=True, trusts_first=trust_first)
         return evolve(self, undecided=None, trusts_first=trust_first)
 
-    def after_inspection(self, machine: Identity) -> "HostIdentity":
+    def after_inspection(self, machine: Identity) -> HostIdentity:
         """Return the record after the live system has reported `machine`, before its installation.
 
         A machine that will need a confirmation becomes undecided, if it has a serial number: only that binds
@@ -258,7 +258,7 @@ class HostIdentity:
             return self
         return evolve(self, undecided=machine)
 
-    def after_request(self, machine: Identity, *, is_confirmed_early: bool = False) -> "HostIdentity":
+    def after_request(self, machine: Identity, *, is_confirmed_early: bool = False) -> HostIdentity:
         """Return the record after `machine` has requested the answer file.
 
         The machine is undecided unless it matches the confirmed one. With `is_confirmed_early`, the
@@ -270,7 +270,7 @@ class HostIdentity:
             return HostIdentity(known=machine, confirmed=True)
         return evolve(self, undecided=machine)
 
-    def after_second_machine(self) -> "HostIdentity":
+    def after_second_machine(self) -> HostIdentity:
         """Return the record after a second machine has requested the answer file that the first one got.
 
         Either could be the host, so the first one loses its trust and needs a confirmation.
@@ -279,13 +279,13 @@ class HostIdentity:
             return evolve(self, trusts_first=False)
         return HostIdentity(known=self.known, undecided=self.known)
 
-    def after_installation(self, disks: tuple[Disk, ...]) -> "HostIdentity":
+    def after_installation(self, disks: tuple[Disk, ...]) -> HostIdentity:
         """Return the record with the disks from the installer's report added to the installed machine."""
         if self.undecided is not None:
             return self.after_request(evolve(self.undecided, disks=disks))
         return evolve(self, known=evolve(self.known, disks=disks)) if self.known is not None else self
 
-    def after_success(self) -> "HostIdentity":
+    def after_success(self) -> HostIdentity:
         """Return the record after a successful rebuild: an undecided machine becomes known, not confirmed."""
         return self if self.undecided is None else HostIdentity(known=self.undecided)
 

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator
 from enum import StrEnum
 from pathlib import Path
-from typing import Annotated, Any, Literal, TypeVar
+from typing import Annotated, Any, Literal
 from urllib.parse import urlsplit
 
 import attrs
@@ -92,7 +92,7 @@ Agent = Annotated[str, matching(r"fence_[a-z0-9_]+", "the name of a fence agent 
 FenceOption = Annotated[str, matching(r"[a-z0-9_.]+=.*", "an option of a fence agent like snmp_version=2c")]
 
 
-def differs(attribute: "attrs.Attribute[Any]", value: object) -> bool:
+def differs(attribute: attrs.Attribute[Any], value: object) -> bool:
     """Whether to store a value: defaults are left out, except the name of the driver."""
     return attribute.name == "driver" or value != attribute.default
 
@@ -134,9 +134,6 @@ class DriverSettings:
         return json.dumps(
             attrs.asdict(evolve(self, password=None), filter=differs), default=str, sort_keys=True
         )
-
-
-S = TypeVar("S", bound=DriverSettings)
 
 
 @frozen(kw_only=True)
@@ -361,7 +358,7 @@ def host_driver_errors(driver: HostPowerDriver) -> Iterator[Problem]:
             yield ("options",), f"{name} with this value is only possible in server-types.yaml"
 
 
-def expand(driver: S, hostname: str, mac: str) -> S:
+def expand[S: DriverSettings](driver: S, hostname: str, mac: str) -> S:
     """Return the driver's settings with the host's name and MAC address in place of the placeholders."""
 
     def replace(value: Any) -> Any:

@@ -65,7 +65,7 @@ class WipedDisk:
     ended_at: datetime | None = None
 
     @classmethod
-    def known(cls, disk: Disk, state: DiskState) -> "WipedDisk":
+    def known(cls, disk: Disk, state: DiskState) -> WipedDisk:
         """Build the record of a disk that the machine reported earlier, in the given state."""
         names = tuple(filter(None, (disk.serial, disk.serial_id, disk.wwn, disk.wwn_id)))
         return cls(names=names, device=disk.device, model=disk.model, serial=disk.serial, state=state)
@@ -84,7 +84,7 @@ class WipedDisk:
         """The device with model and serial number, like `/dev/sda (WDC WD40EFRX, serial WX1)`."""
         return Disk(device=self.device, model=self.model, serial=self.serial).described
 
-    def after(self, state: DiskState, percent: int, text: str, at: datetime) -> "WipedDisk":
+    def after(self, state: DiskState, percent: int, text: str, at: datetime) -> WipedDisk:
         """Return the record after a progress report of the machine. A disk in a final state does not change.
 
         `text` is why it failed, or the method and perhaps a doubt.
@@ -147,7 +147,7 @@ class Wipe:
         """Whether the erasure was ordered, and each disk is erased, kept, failed or missing."""
         return self.ordered_at is not None and all(disk.state in FINAL_STATES for disk in self.disks)
 
-    def met(self, machine: Identity, boot: str, found: Sequence[WipedDisk]) -> "Wipe":
+    def met(self, machine: Identity, boot: str, found: Sequence[WipedDisk]) -> Wipe:
         """Return the wipe after the machine has reported its disks, keeping the operator's decisions.
 
         A new disk is undecided, or kept if it is a USB drive. A selected disk that is absent is missing.
@@ -167,7 +167,7 @@ class Wipe:
         lost = [evolve(old, state=DiskState.MISSING) for old in missing if old.state in CHOSEN]
         return evolve(self, disks=(*disks, *lost), machine=machine, boot=boot)
 
-    def decided(self, erase: Collection[str]) -> "Wipe":
+    def decided(self, erase: Collection[str]) -> Wipe:
         """Return the wipe with the disks in `erase` selected, and the others kept.
 
         Raises `Invalid` for an unknown key, and `Conflict` if the erasure has begun.

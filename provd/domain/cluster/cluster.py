@@ -8,7 +8,6 @@ read-only: no guest starts, no node joins or leaves, and nodes with HA services 
 import re
 from collections.abc import Collection, Mapping
 from datetime import datetime
-from types import MappingProxyType
 
 from attrs import evolve, field, frozen
 
@@ -40,7 +39,7 @@ class Node:
     online: bool
     address: IPAddress | None = None
     """The address of its API. None if the cluster only knows a name that no node has resolved."""
-    links: Mapping[int, str] = MappingProxyType({})
+    links: Mapping[int, str] = frozendict()
     """Corosync links: number to address, or to a name that all nodes can resolve."""
 
     @property
@@ -112,11 +111,11 @@ class Cluster:
         """
         return self.votes_without(away) - self.quorum
 
-    def without_node(self, name: str) -> "Cluster":
+    def without_node(self, name: str) -> Cluster:
         """Return the cluster as it would be after the removal of this node."""
         return evolve(self, nodes=tuple(node for node in self.nodes if node.name.lower() != name.lower()))
 
-    def with_back(self, names: Collection[str]) -> "Cluster":
+    def with_back(self, names: Collection[str]) -> Cluster:
         """Return the cluster as it would be with the nodes in `names` online again."""
         if not names:
             return self
@@ -125,7 +124,7 @@ class Cluster:
         there = evolve(self, nodes=nodes)
         return evolve(there, quorate=there.spare_votes() >= 0)
 
-    def with_off(self, names: Collection[str]) -> "Cluster":
+    def with_off(self, names: Collection[str]) -> Cluster:
         """Return the cluster as it would be after the nodes in `names` were switched off."""
         gone = {name.lower() for name in names}
         nodes = tuple(
@@ -278,7 +277,7 @@ class Storage:
     thinpool: str = ""
     """Its thin pool in that volume group."""
     path: str = ""
-    directories: Mapping[str, str] = MappingProxyType({})
+    directories: Mapping[str, str] = frozendict()
     """The directories below `path` that have other names than usual, by content."""
 
     @property
@@ -356,14 +355,14 @@ class Survey:
     """The tasks that run on the online nodes."""
     ceph_nodes: frozenset[str] | None
     """Nodes that are known to have a Ceph daemon."""
-    ceph_unread: Mapping[str, str] = MappingProxyType({})
+    ceph_unread: Mapping[str, str] = frozendict()
     """Nodes that may have one too, each with the reason why provd could not ask it."""
     certificates: tuple[Certificate, ...]
-    releases: Mapping[str, str] = MappingProxyType({})
+    releases: Mapping[str, str] = frozendict()
     """The release of each node that reported it."""
-    processors: Mapping[str, Processor] = MappingProxyType({})
+    processors: Mapping[str, Processor] = frozendict()
     """The processor architecture of each node that reported it."""
-    unseen: Mapping[str, str] = MappingProxyType({})
+    unseen: Mapping[str, str] = frozendict()
     denied: frozenset[str] = frozenset()
     """Those of `unseen` for which provd has no permission. Others may be readable in a minute."""
     expected_back: frozenset[str] = frozenset()
@@ -389,7 +388,7 @@ class Survey:
         in_use = self.storages is None or any(storage.kind in ("rbd", "cephfs") for storage in self.storages)
         return self.ceph_unread.get(node.name, "") if node.online or in_use else ""
 
-    def with_back(self, names: Collection[str]) -> "Survey":
+    def with_back(self, names: Collection[str]) -> Survey:
         """Return the survey with the nodes in `names` online again, and listed in `expected_back`."""
         if self.cluster is None:
             return self

@@ -39,7 +39,7 @@ class CephServices:
     daemons: tuple[str, ...] = ()
     """The kinds other than OSDs: mon, mgr, mds."""
 
-    def __or__(self, newer: "CephServices") -> "CephServices":
+    def __or__(self, newer: CephServices) -> CephServices:
         """Merge two records: the daemons of both, and the release of `newer` if it has one."""
         daemons = tuple(sorted({*self.daemons, *newer.daemons}))
         return CephServices(release=newer.release or self.release, daemons=daemons)

@@ -2,7 +2,6 @@
 
 from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
-from types import MappingProxyType
 
 from attrs import Factory, evolve, frozen
 
@@ -52,7 +51,7 @@ class Lookup:
     found: Recognized | None = None
     namesake: Identity = Factory(Identity)
     """The machine of the node that has the name of the host, as far as it is known."""
-    unread: Mapping[str, str] = MappingProxyType({})
+    unread: Mapping[str, str] = frozendict()
     """Nodes with other names whose NICs are unknown, each with the reason."""
 
     def node(self, name: str) -> Node | None:

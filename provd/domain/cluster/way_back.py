@@ -60,7 +60,7 @@ class WayBack:
     def is_back(self) -> bool:
         return self.state is OldSystem.BACK
 
-    def after(self, *observations: Observation) -> "WayBack":
+    def after(self, *observations: Observation) -> WayBack:
         return evolve(self, state=reduce(next_state, observations, self.state))
 
     def is_watched(self, at: datetime) -> bool:

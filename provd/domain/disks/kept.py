@@ -39,7 +39,7 @@ class NewSystem:
     @classmethod
     def of(
         cls, plan: InstallPlan, bios: bool | None, erased: Sequence[Disk], known: Sequence[Disk]
-    ) -> "NewSystem":
+    ) -> NewSystem:
         """Describe the system that the plan installs. `erased` are some of the `known` disks."""
         group = content(LVM, plan.product)
         volume = {"ext4": group, "xfs": group, "zfs": _POOL}.get(plan.filesystem, NOTHING)

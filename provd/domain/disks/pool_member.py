@@ -29,7 +29,7 @@ class PoolMember:
     """It has left the pool. ZFS ignores it, although it still has the pool's name."""
 
     @classmethod
-    def parse(cls, text: str) -> "PoolMember":
+    def parse(cls, text: str) -> PoolMember:
         """Parse a line of `pool_member` in provd/baremetal/live_system/guest/zfs-label.sh.
 
         A malformed line gives the defaults.
@@ -41,7 +41,7 @@ class PoolMember:
         vdevs, devices, parity = (int(number or "0", 16) for number in found.groups()[2:])
         return cls(found[1], found[2], vdevs, devices - parity if parity else 1)
 
-    def is_importable(self, among: Iterable["PoolMember"]) -> bool:
+    def is_importable(self, among: Iterable[PoolMember]) -> bool:
         """Whether the devices in `among` are enough to import this device's pool."""
         members = Counter(member for member in among if member.pool == self.pool)
         complete = {member.vdev for member, count in members.items() if count >= member.needed}

@@ -42,16 +42,16 @@ class DiskList:
         """
         return stable_name(disk, self.disks) or f"{disk.device}@{self.boot}"
 
-    def find(self, disk: Disk, earlier: "DiskList") -> Disk | None:
+    def find(self, disk: Disk, earlier: DiskList) -> Disk | None:
         """Return this list's entry for a disk of the list `earlier`. None: it is missing, or unclear."""
         same_boot = bool(self.boot) and self.boot == earlier.boot
         return find_again(disk, earlier.disks, self.disks, same_boot=same_boot)
 
-    def find_all(self, disks: Sequence[Disk], earlier: "DiskList") -> tuple[Disk, ...]:
+    def find_all(self, disks: Sequence[Disk], earlier: DiskList) -> tuple[Disk, ...]:
         """Return this list's entries for disks of the list `earlier`, without those that are missing."""
         return tuple(filter(None, (self.find(disk, earlier) for disk in disks)))
 
-    def completed_by(self, earlier: "DiskList") -> "DiskList":
+    def completed_by(self, earlier: DiskList) -> DiskList:
         """Return this list with each disk's size, kind and contents taken from the list `earlier`.
 
         The installer reports neither sizes nor what is in partitions.
@@ -76,7 +76,7 @@ class Listing(StrEnum):
     """It lists none, and only serial numbers can select disks."""
 
     @classmethod
-    def of(cls, mode: BootMode) -> "Listing":
+    def of(cls, mode: BootMode) -> Listing:
         if mode is BootMode.ORIGINAL:
             return cls.ORIGINAL
         return cls.EXPECTED if mode.has_relay else cls.NONE
@@ -143,7 +143,7 @@ class DiskSelection:
     @classmethod
     def shown(
         cls, names: Sequence[str], known: Sequence[Disk] | None, listing: Listing = Listing.NONE
-    ) -> "DiskSelection":
+    ) -> DiskSelection:
         """Create a selection with the disks that `names` mean among those known before the rebuild.
 
         If that is unclear, no disk is chosen yet.
@@ -167,7 +167,7 @@ class DiskSelection:
         if self.clearance is None or self.by_operator:
             return
         shown = self.chosen or (None,) * len(targets)
-        if objections := list(filter(None, map(self.clearance.objection, targets, shown))):
+        if objections := list(filter(None, map(self.clearance.objection, targets, shown, strict=True))):
             raise UnclearDisk("; ".join(objections))
 
     @property
@@ -360,7 +360,7 @@ class DiskSelection:
             return self.chosen
         return () if self.question else self.targets(self.seen)
 
-    def after_list(self, found: DiskList) -> "DiskSelection":
+    def after_list(self, found: DiskList) -> DiskSelection:
         """Return the selection after the machine has reported its disks.
 
         If they are clear and none were chosen, they are chosen now. An open question sets `asked`.
@@ -376,7 +376,7 @@ class DiskSelection:
             return after
         return evolve(after, chosen=after.erased, chosen_from=found)
 
-    def after_answer_request(self, new_boot: str) -> "DiskSelection":
+    def after_answer_request(self, new_boot: str) -> DiskSelection:
         """Return the selection after the installer requests its answer file, using the installer's disk list.
 
         `new_boot` names this boot if the live system has not done so.
@@ -389,13 +389,13 @@ class DiskSelection:
         completed = DiskList(listed, self.latest.boot).completed_by(self.latest)
         return evolve(self, list_state=ListState.CURRENT).after_list(completed)
 
-    def after_restart(self) -> "DiskSelection":
+    def after_restart(self) -> DiskSelection:
         """Return the selection after the machine has rebooted, which makes its disk lists outdated."""
         return evolve(self, list_state=ListState.OUTDATED, installer_disks=None)
 
     def decided(
         self, keys: Sequence[str], erase_too: Sequence[str] = (), keep: Sequence[str] = ()
-    ) -> "DiskSelection":
+    ) -> DiskSelection:
         """Return the selection after an operator has chosen the system disks, and obstacles to erase or keep.
 
         Raises `Conflict` if no question is open, and `Invalid` for a bad choice.
@@ -433,7 +433,7 @@ class DiskSelection:
             )
         return after._with_obstacles_decided(erase_too, keep)
 
-    def added_to(self, before: "DiskSelection") -> list[Disk]:
+    def added_to(self, before: DiskSelection) -> list[Disk]:
         """Return the disks that this selection erases, and that `before` did not."""
         earlier = self.latest.find_all((*before.chosen, *before.erase_too), before.chosen_from)
         return [disk for disk in (*self.chosen, *self.erase_too) if disk not in earlier]
@@ -454,7 +454,7 @@ class DiskSelection:
         """The disks that the rebuild erases, without those on which the node may have had volumes."""
         return [disk for disk in self.erased if not self.with_old_data([disk])]
 
-    def _with_obstacles_decided(self, erase_too: Sequence[str], keep: Sequence[str]) -> "DiskSelection":
+    def _with_obstacles_decided(self, erase_too: Sequence[str], keep: Sequence[str]) -> DiskSelection:
         """Return the selection with the obstacle disks that have these keys marked to be erased or kept.
 
         Raises `Invalid` for a key that is no open obstacle, or is named twice.

@@ -79,7 +79,7 @@ class FinalBackupPlan:
     """In the order in which they stop. None: the operation has not started."""
 
     @classmethod
-    def asked(cls, storage: str, *, is_allowed: bool) -> "FinalBackupPlan | None":
+    def asked(cls, storage: str, *, is_allowed: bool) -> FinalBackupPlan | None:
         """Return the plan for a request, or None if it does not allow final backups.
 
         Raises `Invalid` if it names a storage without allowing them.

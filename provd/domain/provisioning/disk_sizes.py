@@ -28,7 +28,7 @@ class NewDisk:
     """Whether its name shows that it is not the disk of the old system."""
 
     @classmethod
-    def selected(cls, selection: DiskSelection, old: Layout) -> "NewDisk":
+    def selected(cls, selection: DiskSelection, old: Layout) -> NewDisk:
         if disks := selection.chosen:
             is_old = all(any(is_called(disk, name) for name in old.disks) for disk in disks)
             return cls(min(disk.size for disk in disks) / GIB, not is_old)

@@ -2,7 +2,6 @@
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from shlex import quote
-from types import MappingProxyType
 
 from attrs import evolve, frozen
 
@@ -43,11 +42,11 @@ class Difference:
 class OtherNodes:
     """What provd has read of the nodes that a new one joins."""
 
-    settings: Mapping[str, NodeSettings] = MappingProxyType({})
+    settings: Mapping[str, NodeSettings] = frozendict()
     """By node."""
-    unread: Mapping[str, str] = MappingProxyType({})
+    unread: Mapping[str, str] = frozendict()
     """What provd could not read, such as a node or `the guests`, with the reason."""
-    bridge_users: Mapping[str, Sequence[str]] = MappingProxyType({})
+    bridge_users: Mapping[str, Sequence[str]] = frozendict()
     """The labels of the guests on each bridge."""
 
     @property

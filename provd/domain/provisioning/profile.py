@@ -113,7 +113,7 @@ class Profile:
         if len(self.dns or ()) > 3:
             yield ("dns",), "has more than three servers, and the system ignores the others"
 
-    def over(self, base: "Profile") -> "Profile":
+    def over(self, base: Profile) -> Profile:
         """Return a profile with these settings, and those of `base` where this one has none."""
         own = {name: value for name, value in attrs.asdict(self, recurse=False).items() if value is not None}
         if self.variables is not None:

@@ -26,17 +26,17 @@ class RootSystem:
     """The number of its disks."""
 
     @classmethod
-    def of(cls, plan: InstallPlan) -> "RootSystem":
+    def of(cls, plan: InstallPlan) -> RootSystem:
         """Return the system of a plan, on at least as many disks as its RAID level needs."""
         fewest = RAIDS.get(plan.filesystem, {}).get(plan.raid or "", 1)
         return cls(plan.filesystem, plan.raid, max(len(plan.disks), fewest))
 
     @classmethod
-    def on_one_disk(cls, filesystem: str) -> "RootSystem":
+    def on_one_disk(cls, filesystem: str) -> RootSystem:
         return cls(filesystem, SINGLE if RAIDS[filesystem] else None, 1)
 
     @classmethod
-    def mirrored(cls, filesystem: str) -> "RootSystem":
+    def mirrored(cls, filesystem: str) -> RootSystem:
         return cls(filesystem, MIRROR, 2)
 
     @property

@@ -88,7 +88,7 @@ class Vm:
     """Also the beginning of the serial number of each disk."""
 
     @classmethod
-    def of(cls, mark: str) -> "Vm":
+    def of(cls, mark: str) -> Vm:
         """Derive the test machine's ID, name, MAC, UUID and serial number from `mark` (32 hex digits)."""
         more = sha256(mark.encode()).hexdigest()
         return cls(

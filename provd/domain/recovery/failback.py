@@ -63,7 +63,7 @@ class RescuedGuest:
             if self.data_at is None and volume.key not in dict(self.left)
         }
 
-    def with_name(self, old: str, new: str) -> "RescuedGuest":
+    def with_name(self, old: str, new: str) -> RescuedGuest:
         """Return the record with the volume `old` renamed to `new`, in its volumes and configuration."""
 
         def changed(lines: Iterable[Line]) -> tuple[Line, ...]:
@@ -80,7 +80,7 @@ class RescuedGuest:
             ),
         )
 
-    def unused_volumes(self, volumes: Iterable[OldVolume]) -> list["UnusedVolume"]:
+    def unused_volumes(self, volumes: Iterable[OldVolume]) -> list[UnusedVolume]:
         """Return these old volumes as unused ones, with the guest's record reduced to its rescue."""
         past = RescuedGuest(
             vmid=self.vmid,

@@ -15,7 +15,7 @@ from ipaddress import IPv6Address, ip_address, ip_interface
 from itertools import islice
 from pathlib import Path
 from types import UnionType
-from typing import Annotated, Any, Literal, TypeVar, Union, get_args, get_origin, get_type_hints
+from typing import Annotated, Any, Literal, Union, get_args, get_origin, get_type_hints
 
 import attrs
 import cattrs
@@ -29,7 +29,6 @@ from provd.domain.text.printable import AnyText, Prose, printable
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 
-T = TypeVar("T")
 KeyPath = tuple[str | int, ...]
 
 NOT_A_KEY = override(omit=True)
@@ -68,7 +67,7 @@ def show_path(path: KeyPath) -> str:
     return one_line(names.removeprefix("."), 80)
 
 
-def parse(kind: type[T], value: object, parser: cattrs.Converter) -> T:
+def parse[T](kind: type[T], value: object, parser: cattrs.Converter) -> T:
     """Convert a plain value into an instance of `kind`. Raises `InputErrors`, and nothing else."""
     try:
         return parser.structure(value, kind)
@@ -157,7 +156,7 @@ def boolean(value: object, _: object = bool) -> bool:
     return value
 
 
-def check_zone(value: T) -> T:
+def check_zone[T](value: T) -> T:
     """Return the value, but raise `Invalid` for an IPv6 address whose zone is no interface name.
 
     `ipaddress` accepts any text after the % of an IPv6 address.
@@ -336,7 +335,7 @@ def errors_in(exc: Exception, path: KeyPath) -> Iterator[Problem]:
             raise exc
 
 
-def key_of(attribute: "attrs.Attribute[Any]") -> str:
+def key_of(attribute: attrs.Attribute[Any]) -> str:
     """Return the name of a field in the document. Empty: the field is not a key."""
     for note in getattr(attribute.type, "__metadata__", ()):
         if isinstance(note, type(NOT_A_KEY)):

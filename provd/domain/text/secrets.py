@@ -17,7 +17,7 @@ class Secret:
         self._text = text
 
     @classmethod
-    def random(cls) -> "Secret":
+    def random(cls) -> Secret:
         """Return a new secret of 256 random bits, as 43 characters that are safe in URLs."""
         return cls(secrets.token_urlsafe(32))
 

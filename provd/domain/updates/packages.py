@@ -173,7 +173,7 @@ class Updates:
         return oldest_first([kernel.release for kernel in self.kernels] or [self.next_kernel])[-1]
 
     @property
-    def unpinned(self) -> "Updates":
+    def unpinned(self) -> Updates:
         """The report as it would be without a kernel pin, with the newest kernel for the next boot."""
         if not self.kernel_pinned:
             return self
@@ -231,7 +231,7 @@ class UpdateReport:
     def obstacle(self) -> Obstacle | None:
         return self.updates.obstacle if isinstance(self.updates, Updates) else None
 
-    def blocked_duration_after(self, last: "UpdateReport | None") -> timedelta | None:
+    def blocked_duration_after(self, last: UpdateReport | None) -> timedelta | None:
         """Return how long the same obstacle has blocked updates, given the previous report. None: there is
         none.
 
@@ -273,7 +273,7 @@ class Running:
     stops: tuple[StopTask, ...] = ()
     unread: tuple[str, ...] = ()
 
-    def lost_in(self, later: "Running", label: Callable[[int], str] = "guest {}".format) -> list[str]:
+    def lost_in(self, later: Running, label: Callable[[int], str] = "guest {}".format) -> list[str]:
         """Return the storages, services and guests that work in this state, but not in `later`.
 
         Guests that a task has stopped on purpose do not count.

@@ -27,7 +27,7 @@ class Window:
     end: time
 
     @classmethod
-    def parse(cls, text: str) -> "Window":
+    def parse(cls, text: str) -> Window:
         """Parse a time window like `22:00-06:00`. Raises `Invalid` if it is malformed or empty."""
         found = re.fullmatch(r"([01]?\d|2[0-3]):([0-5]\d)-([01]?\d|2[0-3]):([0-5]\d)", text.replace(" ", ""))
         if found is None:

@@ -211,7 +211,7 @@ class Archives:
         if self._free_bytes() <= 0:
             raise StoreError(f"the disk of {self.path} has less than {wording.size(RESERVE)} left")
 
-    def _verify(self, tree: int, chosen: "_Chosen") -> None:
+    def _verify(self, tree: int, chosen: _Chosen) -> None:
         """Read a stored archive back.
 
         Raises `ContentDamaged` if a checksum, the file count or the size differs.

@@ -245,7 +245,7 @@ class DailyConfigBackups:
                 stored = await self.old_system.backup_files.open(last)
             except StoreUnavailable:
                 raise
-            except (StoreError, ProfileFailed):
+            except StoreError, ProfileFailed:
                 unread = ["the one before cannot be read"]
                 continue
             before = own_part(stored)

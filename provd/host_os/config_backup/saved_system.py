@@ -42,7 +42,7 @@ class SystemFiles:
         rows = (row.lstrip(" ").partition(" ") for row in self.read(f"provd/{fact}").split("\0"))
         return {path: int(size) for size, _, path in rows if _NUMBER.fullmatch(size)}
 
-    def with_lines_of(self, other: "SystemFiles", facts: Iterable[str]) -> "SystemFiles":
+    def with_lines_of(self, other: SystemFiles, facts: Iterable[str]) -> SystemFiles:
         """Return this system with the lines added that only the `other` one has in these facts."""
         entries = dict(self.entries)
         for path in (f"provd/{fact}" for fact in facts):

@@ -36,7 +36,7 @@ class DiskUsers:
     """The device behind each path in them that is a link on this node."""
 
     @classmethod
-    def parse(cls, output: str, node: str) -> "DiskUsers":
+    def parse(cls, output: str, node: str) -> DiskUsers:
         """Parse what `references` of pool-disks.sh has printed on this node."""
         links = dict(re.findall(r"(?m)^link (\S+) (\S+)$", output))
         lines = (line.partition(":") for line in output.splitlines() if not line.startswith("link "))

@@ -52,7 +52,7 @@ class Devices:
     root_pool: str
 
     @classmethod
-    def of(cls, old: SystemFiles) -> "Devices":
+    def of(cls, old: SystemFiles) -> Devices:
         """Collect a system's block devices from its `lsblk` output, and find those on its system disks."""
         root = mounted(old).get("/", "")
         pool = root.partition("/")[0]
@@ -67,7 +67,7 @@ class Devices:
                 uuids |= names
                 if root in names or f"LABEL={pool}" in names:
                     system |= names.keys()
-        except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        except ValueError, LookupError, TypeError, AttributeError, RecursionError:
             pass  # Without a UUID, a kernel name is reported as lost.
         return cls(uuids, frozenset(system), pool)
 
@@ -99,7 +99,7 @@ class KeptDirectories:
     """For each mount point, whether its data survives a rebuild."""
 
     @classmethod
-    def of(cls, old: SystemFiles) -> "KeptDirectories":
+    def of(cls, old: SystemFiles) -> KeptDirectories:
         """Determine for each mount point of a system, except its own, whether a rebuild keeps its data."""
         devices = Devices.of(old)
         return cls(

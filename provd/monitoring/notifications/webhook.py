@@ -24,7 +24,7 @@ def parse_key(secret: Secret) -> bytes:
     """Decode a webhook's signing key. Raises `Invalid` unless it is 24 to 64 bytes in base64."""
     try:
         key = base64.b64decode(secret.reveal().removeprefix(PREFIX), validate=True)
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         key = b""
     if len(key) not in KEY_BYTES:
         raise Invalid(

@@ -29,7 +29,7 @@ class Callbacks:
     @classmethod
     def build(
         cls, core: CoreParts, proxmox: ProxmoxParts, operations: Operations, baremetal: BaremetalParts
-    ) -> "Callbacks":
+    ) -> Callbacks:
         config = core.config
         server_types = core.server_types
         app_state = core.app_state

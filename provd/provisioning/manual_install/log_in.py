@@ -40,7 +40,7 @@ async def with_temporary_key(
                 )
             await _require_login(options.manual_install, key)
             yield evolve(options, temporary_key=key.seed)
-        except (ProvdError, trio.Cancelled):
+        except ProvdError, trio.Cancelled:
             # A key that stays is harmless, because nobody has its private part any more.
             with trio.move_on_after(SECONDS, shield=True), suppress(ProvdError):
                 await run(remove_key_command(key.body))

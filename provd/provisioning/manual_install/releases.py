@@ -29,7 +29,7 @@ class Releases:
     """The releases of the running nodes, or else that of the old system."""
 
     @classmethod
-    def of(cls, old: SystemFiles | None, survey: Survey | NoAnswer | None) -> "Releases":
+    def of(cls, old: SystemFiles | None, survey: Survey | NoAnswer | None) -> Releases:
         """Read the releases from the node's configuration backup `old` and from the survey of the cluster."""
         manager = installed(old).get("pve-manager") if old is not None else None
         own = parse_releases([manager.version] if manager is not None else [])

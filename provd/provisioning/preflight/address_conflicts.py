@@ -45,7 +45,7 @@ class AddressConflict:
     """The name of the registered host that has it, if that is no node."""
 
     @classmethod
-    def of_nic(cls, address: IPAddress, mac: Mac) -> "AddressConflict":
+    def of_nic(cls, address: IPAddress, mac: Mac) -> AddressConflict:
         """Return the conflict with the machine whose NIC `mac` answers at `address`."""
         return cls(address, f"the machine {mac}")
 

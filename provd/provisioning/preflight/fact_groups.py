@@ -1,7 +1,6 @@
 """The parts of a preflight's `RebuildFacts`, one for each subject."""
 
 from collections.abc import Mapping, Sequence
-from types import MappingProxyType
 
 from attrs import Factory, frozen
 
@@ -87,7 +86,7 @@ class Restoration:
     """The configuration backup of a node that the cluster no longer lists, if the rebuild ignores it."""
     plan: RestorePlan | None = None
     forecast: RestorePreview | None = None
-    links: Mapping[int, str] = MappingProxyType({})
+    links: Mapping[int, str] = frozendict()
     """The corosync links of the old system."""
     script_problem: str = ""
     room_advice: str = ""

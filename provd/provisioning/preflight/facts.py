@@ -95,7 +95,7 @@ class RebuildFacts(StopFacts):
     manual_install: ManualSystem | None = None
     """The manual installation that is used, so that provd installs no system itself."""
 
-    def taking(self, target: ManualSystem) -> "RebuildFacts":
+    def taking(self, target: ManualSystem) -> RebuildFacts:
         """Return these facts for a manual installation: the system `target` is used instead of an image.
 
         Its release and hardware replace the known ones. It may have its future address already, which is no

@@ -2,7 +2,6 @@
 
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager, suppress
-from types import MappingProxyType
 
 from attrs import evolve, frozen
 
@@ -50,7 +49,7 @@ class InstallFacts:
     """The interfaces that carry the management address without a VLAN tag."""
     download_error: str | None = None
     """The error of the trial download. Empty if it worked, and None if there was none."""
-    names: Mapping[str, IPAddress] | NoAnswer = MappingProxyType({})
+    names: Mapping[str, IPAddress] | NoAnswer = frozendict()
     """The addresses of the host names in corosync.conf, or why they are unknown."""
 
 

@@ -144,7 +144,7 @@ async def _refuses_temporary_key(context: Context) -> bool:
         try:
             async with context.ssh.open():
                 return False
-        except (AuthRefused, DeadlinePassed):
+        except AuthRefused, DeadlinePassed:
             return True
     return False
 

@@ -11,7 +11,6 @@ from contextlib import asynccontextmanager, suppress
 from datetime import datetime
 from email.utils import parsedate_to_datetime
 from functools import partial
-from types import MappingProxyType
 from typing import Any, Self
 from urllib.parse import quote, unquote
 
@@ -99,7 +98,7 @@ class ClusterStatus:
         """Whether the node speaks for provd's cluster, with or without quorum."""
         return self.name is not None or self.is_standalone
 
-    def is_like(self, other: "ClusterStatus | None") -> bool:
+    def is_like(self, other: ClusterStatus | None) -> bool:
         """Whether both are the same status from the same node.
 
         The order of the nodes can differ between responses.
@@ -119,7 +118,7 @@ class ConfigNode:
     """The default is that of corosync.conf(5)."""
     ring0_addr: str | None = None
     """An address, or a name that all nodes can resolve."""
-    links: Mapping[int, str] = MappingProxyType({})
+    links: Mapping[int, str] = frozendict()
     """All addresses, by link number."""
 
 

@@ -9,14 +9,12 @@ error. Only the status code says what failed: the messages differ between releas
 import re
 from collections.abc import Mapping
 from contextlib import suppress
-from typing import Any, TypeVar
+from typing import Any
 
 from provd.domain.errors import ClusterFailed, Invalid
 from provd.domain.text import input_parser
 from provd.domain.text.input_parser import InputErrors
 from provd.system.http.http_client import Response
-
-T = TypeVar("T")
 
 MEANINGS = {
     401: "the login has expired or is no longer valid",
@@ -83,7 +81,7 @@ def read_response(response: Response, asked: str) -> Any:
     """Return the `data` of a successful response. Raises `ClusterFailed` with the node's message."""
     try:
         document = response.json()
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         document = None
     envelope = document if isinstance(document, dict) else {}
     if response.status_code != 200:
@@ -116,7 +114,7 @@ def rows(data: object, asked: str) -> list[dict[str, Any]]:
     return data
 
 
-def parse(shape: type[T], value: object, asked: str) -> T:
+def parse[T](shape: type[T], value: object, asked: str) -> T:
     """Convert a value from an API response to `shape`. Raises `ClusterFailed` if it does not fit."""
     try:
         return input_parser.parse(shape, value, PARSER)
@@ -124,7 +122,7 @@ def parse(shape: type[T], value: object, asked: str) -> T:
         raise unexpected(asked, str(exc)) from exc
 
 
-def parse_rows(shape: type[T], data: object, asked: str) -> list[T]:
+def parse_rows[T](shape: type[T], data: object, asked: str) -> list[T]:
     """Convert a list of JSON objects to `shape`. Raises `ClusterFailed` if any of them is invalid."""
     return [parse(shape, row, asked) for row in rows(data, asked)]
 

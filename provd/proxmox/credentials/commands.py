@@ -67,7 +67,7 @@ def parse_token(output: str) -> ApiToken | None:
     try:
         token = json.loads(output[output.index("{") :])
         return ApiToken.parse(Secret(f"{token['full-tokenid']}={token['value']}"))
-    except (ValueError, LookupError, TypeError, Invalid):
+    except ValueError, LookupError, TypeError, Invalid:
         return None
 
 

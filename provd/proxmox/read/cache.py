@@ -8,12 +8,10 @@ from collections import defaultdict
 from collections.abc import Awaitable, Callable, Hashable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TypeVar, cast
+from typing import cast
 
 import trio
 from attrs import define, field
-
-T = TypeVar("T")
 
 
 @define(eq=False)
@@ -24,7 +22,7 @@ class SharedAnswers:
     _found: dict[Hashable, object] = field(init=False, factory=dict)
     _asking: dict[Hashable, trio.Lock] = field(init=False, factory=lambda: defaultdict(trio.Lock))
 
-    async def get(self, question: Hashable, ask: Callable[[], Awaitable[T]]) -> T:
+    async def get[T](self, question: Hashable, ask: Callable[[], Awaitable[T]]) -> T:
         """Return the cached result for `question`, or call `ask` and cache its result.
 
         If `ask` raises or is cancelled, the next caller asks again.
@@ -34,7 +32,7 @@ class SharedAnswers:
                 self._found[question] = await ask()
             return cast("T", self._found[question])
 
-    def setdefault(self, question: Hashable, value: T) -> T:
+    def setdefault[T](self, question: Hashable, value: T) -> T:
         return cast("T", self._found.setdefault(question, value))
 
 
@@ -61,7 +59,7 @@ def is_dry_run() -> bool:
     return (answers := _DRY_RUN.get()) is not None and answers.is_open
 
 
-async def once_per_dry_run(question: Hashable, ask: Callable[[], Awaitable[T]]) -> T:
+async def once_per_dry_run[T](question: Hashable, ask: Callable[[], Awaitable[T]]) -> T:
     """Return the result of `ask`, which is cached during a dry run and never outside of one.
 
     `question` is the cache key, and must have everything on which the result depends.
@@ -70,7 +68,7 @@ async def once_per_dry_run(question: Hashable, ask: Callable[[], Awaitable[T]]) 
     return await (answers.get(question, ask) if answers is not None and answers.is_open else ask())
 
 
-def shared_in_dry_run(key: Hashable, value: T) -> T:
+def shared_in_dry_run[T](key: Hashable, value: T) -> T:
     """Return `value`, or during a dry run the first one that was given with this key."""
     answers = _DRY_RUN.get()
     return answers.setdefault(key, value) if answers is not None and answers.is_open else value

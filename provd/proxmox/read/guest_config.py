@@ -113,7 +113,7 @@ class GuestConfig:
     has_snapshots: bool
     raw: tuple[tuple[str, str], ...] = ()
     """The keys of a container that go to LXC unchanged."""
-    sections: tuple["GuestConfig", ...] = ()
+    sections: tuple[GuestConfig, ...] = ()
     """The sections of snapshots and pending changes. From a node, they only have the volumes that are new."""
 
     @classmethod
@@ -241,11 +241,11 @@ class GuestConfig:
         uid = self.options("meta").get("uid", "")
         return uid if re.fullmatch(r"[a-z2-7]{20}", uid) else ""
 
-    def has_other_uid(self, other: "GuestConfig") -> bool:
+    def has_other_uid(self, other: GuestConfig) -> bool:
         """Whether both configurations have a uid, and the two differ."""
         return bool(self.uid and other.uid) and self.uid != other.uid
 
-    def is_of(self, other: "GuestConfig") -> bool | None:
+    def is_of(self, other: GuestConfig) -> bool | None:
         """Whether both configurations are of the same guest, or None if that is unknown.
 
         An equal uid decides, or else the strongest of `marks` that both have.

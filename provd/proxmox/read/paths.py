@@ -8,7 +8,7 @@ import json
 from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from functools import partial
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 import trio
 from attrs import Factory, frozen
@@ -20,8 +20,6 @@ from provd.proxmox.api.responses import NodeRefused, parse_rows, rows, unexpecte
 from provd.proxmox.read.cache import SharedAnswers
 from provd.proxmox.read.guests import Run, output_of
 from provd.proxmox.ssh.shell import shell
-
-T = TypeVar("T")
 
 RESOURCES = "/cluster/resources"
 STORAGES = "/storage"
@@ -103,7 +101,7 @@ class Answers:
         await trio.lowlevel.checkpoint()
         return self.data(path)
 
-    def table(self, shape: type[T], path: str) -> list[T]:
+    def table[T](self, shape: type[T], path: str) -> list[T]:
         """Parse the JSON reply for `path` as a list of `shape`. Raises `ClusterFailed`."""
         return parse_rows(shape, self.data(path), self.asked + path)
 

@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Hashable, Iterable, Mapping, Sequence
 from datetime import datetime
 from functools import partial
-from typing import Any, Self, TypeVar, cast
+from typing import Any, Self, cast
 
 import trio
 from attrs import Factory, frozen
@@ -21,9 +21,6 @@ from provd.proxmox.read_limit import reading
 from provd.store.database import now
 from provd.store.guests.future_dates import FutureDates
 from provd.system.ssh.ssh_client import Completed
-
-T = TypeVar("T")
-U = TypeVar("U")
 
 AT_ONCE = 6
 """sshd drops connections while more than ten are logging in."""
@@ -127,7 +124,7 @@ class Probe:
     _asking: defaultdict[Hashable, trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
     _logins: defaultdict[str, trio.Semaphore] = Factory(lambda: defaultdict(lambda: trio.Semaphore(AT_ONCE)))
 
-    async def ask(
+    async def ask[T](
         self, nodes: Sequence[str], read: Callable[..., Awaitable[T]], *arguments: Hashable
     ) -> T | NoAnswer:
         """Return `read(run, *arguments)` from the first of `nodes` that can be reached, or a `NoAnswer`.
@@ -144,18 +141,18 @@ class Probe:
                 break
         return cast("T | NoAnswer", answer)
 
-    async def ask_cluster(
+    async def ask_cluster[T](
         self, nodes: Sequence[str], read: Callable[..., Awaitable[T]], *arguments: Hashable
     ) -> T | NoAnswer:
         """Like `ask`, for a query whose last argument is an `ApiReader` that may answer instead."""
         return await self.ask(nodes, read, *arguments, self._api)
 
-    def cached(self, node: str, read: Callable[..., Awaitable[T]], *arguments: Hashable) -> T | None:
+    def cached[T](self, node: str, read: Callable[..., Awaitable[T]], *arguments: Hashable) -> T | None:
         """Return the result that `ask` already has from this node, or None if it has none or a failure."""
         answer = self._answers.get((node, read, arguments))
         return None if isinstance(answer, NoAnswer) else cast("T | None", answer)
 
-    async def _read(self, node: str, read: Callable[[Run], Awaitable[T]]) -> T | NoAnswer:
+    async def _read[T](self, node: str, read: Callable[[Run], Awaitable[T]]) -> T | NoAnswer:
         """Run one query on a node with a time limit, and turn a failure into a `NoAnswer`."""
         try:
             async with self._logins[node]:
@@ -167,7 +164,7 @@ class Probe:
             return NoAnswer(f"{node}: {exc}")
 
 
-async def each(work: Callable[[T], Awaitable[U]], items: Iterable[T]) -> list[U]:
+async def each[T, U](work: Callable[[T], Awaitable[U]], items: Iterable[T]) -> list[U]:
     """Run `work` for all items at once, and return the results in the order of `items`."""
     results: dict[int, Any] = {}
 

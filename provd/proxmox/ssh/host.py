@@ -4,7 +4,6 @@ import logging
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from datetime import datetime
-from typing import TypeVar
 
 import trio
 from attrs import frozen
@@ -18,8 +17,6 @@ from provd.store.database import now
 from provd.system.keys import KeyPair
 from provd.system.polling import Pauses
 from provd.system.ssh.ssh_client import AuthRefused, Completed, Session, connect
-
-T = TypeVar("T")
 
 log = logging.getLogger("provd.host_ssh")
 
@@ -69,14 +66,14 @@ class HostSsh:
             note_response()
             yield session
 
-    async def run(self, context: OperationContext, step: Callable[[Session], Awaitable[T]]) -> T:
+    async def run[T](self, context: OperationContext, step: Callable[[Session], Awaitable[T]]) -> T:
         """Run `step` in a session, and again from its beginning whenever the connection is lost."""
         pauses = Pauses(RECONNECT_SECONDS)
         while True:
             try:
                 async with self.open() as session:
                     return await step(session)
-            except (AuthRefused, HostKeyMismatch):
+            except AuthRefused, HostKeyMismatch:
                 raise
             except SshFailed as exc:
                 await report_lost(context, exc)

@@ -66,7 +66,7 @@ class Place:
         """
         return bool(self.problem) and not self.is_offline
 
-    def offline(self) -> "Place":
+    def offline(self) -> Place:
         """Return this place marked as offline."""
         return evolve(self, problem="it is offline", is_offline=True)
 

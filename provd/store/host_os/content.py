@@ -16,15 +16,12 @@ from hashlib import blake2b
 from itertools import islice
 from pathlib import Path
 from shutil import disk_usage
-from typing import TypeVar
 
 import trio
 
 from provd.domain.errors import ContentDamaged, OtherSealingKey, StoreError, StoreUnavailable
 from provd.store.database import Db, Store, explain
 from provd.system.keys import Seal
-
-T = TypeVar("T")
 
 ID_BYTES = 16
 BATCH_BYTES = 4 << 20
@@ -135,7 +132,7 @@ class ChunkReader:
     def _rows(self, query: str, value: object) -> list[sqlite3.Row]:
         return self._read(lambda db: db.execute(query, (value,)).fetchall())
 
-    def _read(self, query: Callable[[Db], T]) -> T:
+    def _read[T](self, query: Callable[[Db], T]) -> T:
         """Run `query` under the lock on the reader's connection, which is opened at its first use."""
         with self._lock:
             try:

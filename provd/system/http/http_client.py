@@ -69,9 +69,6 @@ DROPPED = (ReadError, WriteError, RemoteProtocolError)
 NOT_SENT = (ConnectError, ConnectTimeout, PoolTimeout)
 """The errors that come before the first byte of a request, also those of DNS and the TLS handshake."""
 
-OP_LEGACY_SERVER_CONNECT = 4
-"""The module ssl names this option of OpenSSL from Python 3.12 on."""
-
 TIMEOUTS: dict[type[BaseException], str] = {
     ConnectTimeout: f"no connection within {TIMEOUT.connect:.0f} s",
     ReadTimeout: f"connected, but no response within {TIMEOUT.read:.0f} s",
@@ -126,7 +123,7 @@ OPEN_TRANSPORT = ContextVar[TransportOpener]("open_transport", default=open_tran
 def _open_transport(verify: ssl.SSLContext, *, legacy_tls: bool) -> AsyncHTTPTransport:
     """Return an httpx transport with this TLS context. `legacy_tls` also allows old ciphers and servers."""
     if legacy_tls:
-        verify.options |= ssl.OP_NO_RENEGOTIATION | OP_LEGACY_SERVER_CONNECT
+        verify.options |= ssl.OP_NO_RENEGOTIATION | ssl.OP_LEGACY_SERVER_CONNECT
         verify.set_ciphers("DEFAULT")
     transport = AsyncHTTPTransport(verify=verify, limits=LIMITS, trust_env=False)
     transport._pool._network_backend = Connections()  # httpx 0.28 has no public option for it

@@ -19,10 +19,11 @@ from collections.abc import AsyncIterator, Callable, Collection
 from contextlib import asynccontextmanager, suppress
 from importlib import import_module
 from io import StringIO
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any
 
 import trio
 from attrs import define, field
+lazy import paramiko
 
 from provd.domain.errors import HostKeyMismatch, SshFailed
 from provd.system.keys import KeyPair
@@ -36,11 +37,6 @@ from provd.system.ssh.ssh_session import (
     describe_host_keys,
 )
 from provd.system.threads import run_abandonable
-
-if TYPE_CHECKING:  # functions import it: most of the time, an idle provd needs no SSH
-    import paramiko
-
-T = TypeVar("T")
 
 WINDOW = 16 * OUTPUT_LIMIT
 """Receive window of a channel. paramiko extends it after a tenth is used, which `OUTPUT_LIMIT` prevents."""
@@ -100,8 +96,8 @@ class ParamikoSession(Session):
 
     peer: str
     sock: socket.socket
-    transport: "paramiko.Transport"
-    starting: "paramiko.Channel | None" = None
+    transport: paramiko.Transport
+    starting: paramiko.Channel | None = None
     """The channel of the last started command."""
 
     async def run(self, command: str, stdin: bytes = b"") -> Completed:
@@ -109,8 +105,6 @@ class ParamikoSession(Session):
 
         What the login shell prints before it is dropped. Raises `SshFailed`, as `Session.run` describes.
         """
-        import paramiko
-
         word = command.split(maxsplit=1)[0]
         try:
             channel = await self.in_thread(lambda: self.start(f"echo {OUTPUT}; {command}", stdin))
@@ -136,7 +130,7 @@ class ParamikoSession(Session):
     async def open_stream(self, command: str, stdin: bytes = b"") -> AsyncIterator[OutputStream]:
         """Start a command, and yield a stream of its output. The channel is closed when the block ends."""
 
-        def start() -> "paramiko.Channel":
+        def start() -> paramiko.Channel:
             """Open a channel and start the command in it. This blocks, and runs in a worker thread."""
             channel = self.starting = self.transport.open_session(window_size=STREAM_WINDOW)
             channel.exec_command(f"echo {OUTPUT}; {command}")
@@ -163,7 +157,7 @@ class ParamikoSession(Session):
         """Authenticate as `user` with the key, and return whether the host has accepted it."""
         return await self.in_thread(lambda: self.authenticate(user, key))
 
-    def start(self, command: str, stdin: bytes) -> "paramiko.Channel":
+    def start(self, command: str, stdin: bytes) -> paramiko.Channel:
         """Run a command in a new channel, send all its input, and return the channel for non-blocking reads.
 
         This blocks: call it in a worker thread. Input above the host's window (2 MiB) blocks until it is
@@ -178,7 +172,7 @@ class ParamikoSession(Session):
         channel.settimeout(0.0)
         return channel
 
-    async def read(self, channel: "paramiko.Channel", word: str) -> tuple[bytes, bytes]:
+    async def read(self, channel: paramiko.Channel, word: str) -> tuple[bytes, bytes]:
         """Read and return a command's stdout and stderr until both end.
 
         Raises `SshFailed` above `OUTPUT_LIMIT`. `word` names the command in that error.
@@ -207,8 +201,6 @@ class ParamikoSession(Session):
 
         This blocks: call it in a worker thread. Raises `HostKeyMismatch` if the host has no pinned type.
         """
-        import paramiko
-
         # Offer only the pinned key types. Otherwise the host may present a key of another type, which cannot
         # be compared.
         wanted = {
@@ -243,8 +235,6 @@ class ParamikoSession(Session):
 
         This blocks: call it in a worker thread.
         """
-        import paramiko
-
         # paramiko reports a timeout as a rejected key. Only the caller limits the time.
         self.transport.auth_timeout = math.inf
         answered = threading.Event()
@@ -263,7 +253,7 @@ class ParamikoSession(Session):
             exc = self.transport.get_exception()
             raise self.failed(describe_error(exc)) from exc
 
-    async def in_thread(self, work: Callable[[], T]) -> T:
+    async def in_thread[T](self, work: Callable[[], T]) -> T:
         """Run blocking paramiko code in a worker thread. A cancellation drops the connection.
 
         Then wait a limited time for the thread, and wake it repeatedly: `exec_command` can miss the loss of
@@ -315,7 +305,7 @@ class ChannelOutput:
     """The `OutputStream` of a channel."""
 
     _session: ParamikoSession
-    _channel: "paramiko.Channel"
+    _channel: paramiko.Channel
     _stdin: memoryview | None
     _stderr: bytearray = field(factory=bytearray)
     _preamble: bytes | None = b""
@@ -380,10 +370,8 @@ class ChannelOutput:
             raise self._session.failed("the host sent more than it may")
 
 
-async def _in_thread(session: ParamikoSession, work: Callable[[], T]) -> T:
+async def _in_thread[T](session: ParamikoSession, work: Callable[[], T]) -> T:
     """Run blocking paramiko code in a worker thread, and turn its connection errors into `SshFailed`."""
-    import paramiko
-
     try:
         return await session.in_thread(work)
     except (paramiko.SSHException, EOFError, OSError) as exc:
@@ -394,8 +382,6 @@ async def open_session(address: str, port: int, peer: str) -> Session:
     """Open a TCP connection for a session, which the caller closes. Raises `SshFailed`."""
     # In a thread, because the first import takes up to a second.
     await run_abandonable(lambda: import_module("paramiko"), WORKERS)
-    import paramiko
-
     sock = await dial(address, port, peer)
     return ParamikoSession(peer, sock, paramiko.Transport(sock))
 
@@ -420,7 +406,7 @@ async def dial(address: str, port: int, peer: str) -> socket.socket:
     return sock
 
 
-def end_input(channel: "paramiko.Channel") -> None:
+def end_input(channel: paramiko.Channel) -> None:
     """Send the end of a command's input. Blocks: call in a worker thread.
 
     `shutdown_write` releases the lock first. If the command ends at that moment, paramiko's thread closes the
@@ -432,10 +418,8 @@ def end_input(channel: "paramiko.Channel") -> None:
             internals.transport._send_user_message(message)
 
 
-def close_quietly(channel: "paramiko.Channel") -> None:
+def close_quietly(channel: paramiko.Channel) -> None:
     """Close a channel, and ignore connection errors. This blocks: call it in a worker thread."""
-    import paramiko
-
     with suppress(paramiko.SSHException, EOFError, OSError):
         channel.close()
 

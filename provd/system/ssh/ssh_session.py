@@ -50,7 +50,7 @@ class HostKey:
     blob: bytes
 
     @classmethod
-    def parse(cls, line: str) -> "HostKey":
+    def parse(cls, line: str) -> HostKey:
         """Parse a line of a `.pub` file. Raises `SshFailed`."""
         words = line.split()
         try:

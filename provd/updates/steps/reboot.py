@@ -61,7 +61,7 @@ async def request_reboot(
     if (before := update_progress(context).before_restart) is not None:  # provd was restarted.
         try:
             progress = await restart.progress()
-        except (ClusterFailed, HostKeyMismatch):
+        except ClusterFailed, HostKeyMismatch:
             return
         if progress.boot_id != before.boot_id or progress.has_begun:
             return

@@ -3,7 +3,6 @@
 from collections.abc import Awaitable, Callable
 from functools import partial
 from math import inf
-from typing import TypeVar
 
 import trio
 from attrs import evolve
@@ -30,8 +29,6 @@ from provd.system.polling import Pauses
 from provd.updates.result.observe import observe_node
 from provd.updates.steps.packages import INSTALL_UPDATES
 
-T = TypeVar("T")
-
 HURRIED_SECONDS = 8.0
 """The time limit for each reading in a clean-up, for which the operator may be waiting."""
 SETTLE_SECONDS = 30.0
@@ -42,7 +39,7 @@ HA starts a container some time after its migration, and the cluster lists that 
 POLL_SECONDS = 3.0
 
 
-async def _read(
+async def _read[T](
     context: Context, what: str, ask: Callable[[], Awaitable[T]], seconds: float = inf
 ) -> T | None:
     """Return the result of `ask`. If it fails or times out, log that `what` was not read and return None."""

@@ -14,6 +14,7 @@ from quart import Blueprint, Quart, Response
 from provd import __version__
 from provd.web.http.endpoints import endpoint
 from provd.web.rendering import Pages, environment
+lazy from provd.web.http.openapi import document  # loads the parser of Python only if it is needed
 
 Schema = Mapping[str, Any]
 
@@ -57,8 +58,6 @@ def blueprint(app: Quart, pages: Pages, url: str) -> Blueprint:
 
 def generate_documentation(app: Quart, url: str) -> Documentation:
     """Generate the OpenAPI document of `app`, and the HTML reference with curl examples for `url`."""
-    from provd.web.http.openapi import document  # loads the parser of Python only if it is needed
-
     openapi = document(app, __version__)
     schemas = openapi["components"]["schemas"]
     groups: dict[str, list[Schema]] = defaultdict(list)

@@ -25,7 +25,7 @@ class TemporaryFileBody(ResponseBody):
         self._file = path.open("rb")
         path.unlink()
 
-    async def __aenter__(self) -> "TemporaryFileBody":
+    async def __aenter__(self) -> TemporaryFileBody:
         return self
 
     async def __aexit__(self, *_: object) -> None:

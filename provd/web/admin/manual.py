@@ -6,6 +6,8 @@ from quart import Blueprint, Response, request
 from provd.admin.manual.pages import START, attachments, chapters, pages
 from provd.domain.errors import NotFound
 from provd.web.rendering import Pages
+lazy from provd.admin.manual.html import address_of, render  # loads the parser only if it is needed
+lazy from provd.admin.manual.search import search
 
 LONGEST_QUERY = 200
 
@@ -38,9 +40,6 @@ def read(name: str, query: str) -> dict[str, object]:
 
     Raises `NotFound` if there is no such page.
     """
-    from provd.admin.manual.html import address_of, render  # loads the parser only if it is needed
-    from provd.admin.manual.search import search
-
     if (page := pages().get(name)) is None:
         raise NotFound(f"the manual has no page {name}")
     return {

@@ -75,7 +75,7 @@ def _value(read: Callable[[], object]) -> object:
     return "unknown" if isinstance(value, Missing) or not value else value
 
 
-def _fields(report: "_Report") -> Mapping[str, Callable[[], object]]:
+def _fields(report: _Report) -> Mapping[str, Callable[[], object]]:
     return {
         "provd": lambda: __version__,
         "Runs on": report.own_system,

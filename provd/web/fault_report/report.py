@@ -3,7 +3,6 @@
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack
 from pathlib import Path
-from typing import TypeVar
 
 from attrs import frozen
 
@@ -24,8 +23,6 @@ from provd.web.fault_report import operation as about
 from provd.web.fault_report.document import Missing, ReportSection, reason_of, render, section
 from provd.web.fault_report.redaction import Redaction
 from provd.web.json_views import rfc3339
-
-T = TypeVar("T")
 
 
 @frozen(kw_only=True)
@@ -81,7 +78,7 @@ def write_report(sources: ReportSources, wanted: str | None) -> str:
     return render(top, sections, Redaction(secrets))
 
 
-def attempt(read: Callable[[], T]) -> T | Missing:
+def attempt[T](read: Callable[[], T]) -> T | Missing:
     """Return the result of `read()`, or a `Missing` with the reason if it raises any exception."""
     try:
         return read()
@@ -92,7 +89,7 @@ def attempt(read: Callable[[], T]) -> T | Missing:
         return missing
 
 
-def need(source: T | Missing) -> T:
+def need[T](source: T | Missing) -> T:
     """Return `source`, or raise it if it is a `Missing`."""
     if isinstance(source, Missing):
         raise source

@@ -15,7 +15,7 @@ import inspect
 import json
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from functools import wraps
-from typing import Annotated, Any, Generic, ParamSpec, TypeVar, get_args, get_origin, get_type_hints
+from typing import Annotated, Any, get_args, get_origin, get_type_hints
 
 from attrs import frozen
 from quart import Quart, Response, after_this_request, request
@@ -28,9 +28,6 @@ from provd.domain.text.input_parser import InputErrors
 from provd.web.http.errors import FOR_PROGRAMS
 from provd.web.http.request_bodies import parse_body, request_body
 from provd.web.http.request_security import Plane, RouteClass, class_of
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 REQUIRED = inspect.Parameter.empty
 
@@ -48,7 +45,7 @@ Limit = Annotated[int, _row_limit, f"The number of rows, at most {MOST_ROWS}."]
 
 
 @frozen
-class Created(Generic[T]):
+class Created[T]:
     """A result that is sent with status 201: something was created."""
 
     view: T
@@ -56,7 +53,7 @@ class Created(Generic[T]):
 
 
 @frozen
-class Accepted(Generic[T]):
+class Accepted[T]:
     """A result that is sent with status 202: what was started continues after the response."""
 
     view: T
@@ -64,7 +61,7 @@ class Accepted(Generic[T]):
 
 
 @frozen
-class Unavailable(Generic[T]):
+class Unavailable[T]:
     """A result that is sent with status 503: provd cannot do its work."""
 
     view: T
@@ -134,7 +131,7 @@ class Signature:
     doc: str
 
     @classmethod
-    def of(cls, handler: Callable[..., object]) -> "Signature":
+    def of(cls, handler: Callable[..., object]) -> Signature:
         """Read an endpoint's arguments, body type, return type and docstring from its handler."""
         kinds = get_type_hints(handler, include_extras=True)
         returns = kinds.pop("return")
@@ -144,7 +141,7 @@ class Signature:
         return cls(arguments, body, returns, inspect.getdoc(handler) or "")
 
 
-def endpoint(handler: Callable[P, Awaitable[object]]) -> Callable[..., Awaitable[Response]]:
+def endpoint[**P](handler: Callable[P, Awaitable[object]]) -> Callable[..., Awaitable[Response]]:
     """Turn a typed handler into a Quart view that parses the request and sends the result as JSON.
 
     The view keeps the handler's `Signature`, from which the API's documentation is written.

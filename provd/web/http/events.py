@@ -158,7 +158,7 @@ class EventStream(ResponseBody):
         if last_id is not None and not known:
             self._first_frames += _frame("reset", {"newest": newest}, newest)
 
-    async def __aenter__(self) -> "EventStream":
+    async def __aenter__(self) -> EventStream:
         """Count this client as an open stream of the feed."""
         self._feed.readers += 1
         return self

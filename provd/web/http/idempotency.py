@@ -127,7 +127,7 @@ class IdempotencyKeys:
             with shielded:
                 try:
                     response = await view()
-                except* (ProvdError, HTTPException):
+                except* ProvdError, HTTPException:
                     with trio.move_on_after(SECONDS_TO_FINISH, shield=True):
                         await self._release(key)
                     raise

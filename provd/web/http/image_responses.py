@@ -34,7 +34,7 @@ class Reply:
     headers: Sequence[tuple[str, str]] = ()
     length: int | None = 0
     """The value of Content-Length; None for a 304, which has no content."""
-    content: "FileRange | None" = None
+    content: FileRange | None = None
     last: bool = False
     """Whether the connection is closed afterwards."""
 

@@ -171,7 +171,7 @@ def api_name(python_name: str) -> str:
     return API_NAMES.get(python_name, python_name)
 
 
-def operation(rule: Rule, method: str, route: RouteClass, signature: Signature, schemas: "Schemas") -> Schema:
+def operation(rule: Rule, method: str, route: RouteClass, signature: Signature, schemas: Schemas) -> Schema:
     """Return the OpenAPI operation for one method of a route: summary, role, parameters, body, responses."""
     summary, _, description = signature.doc.partition("\n\n")
     spec: Schema = {
@@ -200,7 +200,7 @@ def operation(rule: Rule, method: str, route: RouteClass, signature: Signature, 
     return spec
 
 
-def parameter(argument: Argument, converter: re.Match[str] | None, schemas: "Schemas") -> Schema:
+def parameter(argument: Argument, converter: re.Match[str] | None, schemas: Schemas) -> Schema:
     """Return the OpenAPI parameter for an argument.
 
     `converter` is its placeholder in the URL rule, if any.
@@ -231,7 +231,7 @@ def without_null(schema: Schema) -> Schema:
     return schema
 
 
-def responses(returns: Any, schemas: "Schemas") -> Schema:
+def responses(returns: Any, schemas: Schemas) -> Schema:
     """Return the OpenAPI responses by status for a handler's return type, with errors as the default."""
     by_status: Schema = {}
     for kind in get_args(returns) if is_union(returns) else (returns,):

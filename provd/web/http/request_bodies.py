@@ -2,7 +2,7 @@
 
 from codecs import BOM_UTF8
 from collections.abc import Mapping
-from typing import Annotated, Any, TypeVar
+from typing import Annotated, Any
 
 import cattrs
 from attrs import frozen
@@ -17,8 +17,6 @@ from provd.domain.text import input_parser
 from provd.domain.text.input_parser import InputErrors
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import parse_json
-
-T = TypeVar("T")
 
 NOT_GIVEN: input_parser.Values = (None, "")
 """The values that count as a field that is left out.
@@ -76,7 +74,7 @@ async def request_body() -> bytes:
     return body if isinstance(body, bytes) else body.encode()
 
 
-def parse_body(kind: type[T], body: bytes) -> T:
+def parse_body[T](kind: type[T], body: bytes) -> T:
     """Parse a JSON body into `kind`. Raises `BadDocument` for bad JSON, and `Invalid` for bad fields."""
     try:
         # Only a route for those who have signed in takes a body that could exceed the usual limit.

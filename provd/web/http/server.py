@@ -1,7 +1,7 @@
 """Runs Hypercorn's HTTP/1.1 on Trio in the caller's nursery, so that no client can stop the daemon.
 
 Hypercorn provides the protocol (h11 under ASGI). This module accepts connections, closes idle ones and limits
-the effects of errors. All code that depends on internals of Hypercorn 0.18 and quart-trio 0.12/0.13 is here,
+the effects of errors. All code that depends on internals of Hypercorn 0.19 and quart-trio 0.13 is here,
 with the reason and a test in `tests/package/web/http/test_server.py`.
 
 There are no lifespan events: the caller opens what requests need. So quart-trio's `app.nursery` is not set,
@@ -39,7 +39,7 @@ from hypercorn.typing import (
     LifespanState,
     Scope,
 )
-from hypercorn.utils import parse_socket_addr
+from hypercorn.utils import ClientDisconnectedError, parse_socket_addr
 from werkzeug.exceptions import BadRequest
 from werkzeug.sansio.utils import get_host
 
@@ -145,10 +145,8 @@ class HttpServer:
             pass  # the client is gone
         except* Exception as errors:
             # One of the few places that catch all errors. It is outside the connection's cancel scope and
-            # does not catch `Cancelled`, alone or in a group. In stock Hypercorn 0.18 these errors reach the
-            # nursery of all connections: "Upgrade: h2c" with "HTTP2-Settings: A" ended the process. Errors in
-            # handlers do not get here, because Quart turns them into a 500. Errors of the protocol after
-            # invalid data do.
+            # does not catch `Cancelled`, alone or in a group. Errors in handlers do not get here, because
+            # Quart turns them into a 500. Errors of the protocol after invalid data do.
             log.info("closed a connection after an error: %r", errors.exceptions)
 
     async def _handle(self, stream: trio.SocketStream, slot: Slot) -> None:
@@ -283,7 +281,8 @@ class Connection(TCPServer):
                 message = {**message, "headers": [*message["headers"], (b"connection", b"close")]}
             if message["type"] == "http.response.body" and not message.get("more_body"):
                 answered = True
-            await send(message)
+            with suppress(ClientDisconnectedError):  # `take` ends the request.
+                await send(message)
 
         scope["extensions"] = {SIGN_IN: {"call": self._sign_in}}
         if self._user is not None:
@@ -301,7 +300,7 @@ class Connection(TCPServer):
     async def protocol_send(self, event: Event) -> None:
         """Handle an event of Hypercorn's protocol: send data with a deadline, or update the idle timeout.
 
-        Hypercorn 0.18 shields the sending for ever, so one stalled client would block a stop.
+        Hypercorn shields the sending for ever, so one stalled client would block a stop.
         """
         if isinstance(event, Updated):
             if event.idle:
@@ -310,7 +309,8 @@ class Connection(TCPServer):
                 self._reading.deadline = math.inf
             return
         if not isinstance(event, RawData):
-            await super().protocol_send(event)
+            await self._close()
+            await self.protocol.handle(Closed())
             return
         async with self.send_lock:
             waited_since = self._slot.waits_since
@@ -320,7 +320,7 @@ class Connection(TCPServer):
                     with trio.fail_after(SEND_SECONDS):
                         await self.stream.send_all(event.data[start : start + PIECE])
                 self._slot.waits_since = waited_since
-            except (trio.TooSlowError, trio.BrokenResourceError, trio.ClosedResourceError):
+            except trio.TooSlowError, trio.BrokenResourceError, trio.ClosedResourceError:
                 if self._closing:
                     await self.protocol.handle(Closed())
                     return
@@ -379,7 +379,7 @@ def can_be_routed(scope: HTTPScope) -> bool:
     header = dict(scope["headers"]).get(b"host", b"").decode("latin-1")
     try:
         get_host(scope["scheme"], header).partition(":")[0].encode("idna")
-    except (UnicodeError, BadRequest):
+    except UnicodeError, BadRequest:
         return False
     return scope["path"].startswith("/")
 
@@ -405,6 +405,20 @@ class Http1(H11Protocol):
         headers = dict(answer["headers"]) if answer is not None else {}
         content_type = headers.get(b"content-type", b"")
         return self.stream is not None and not content_type.startswith(b"text/event-stream")
+
+    async def _maybe_recycle(self) -> None:
+        """When the app has ended, wait for the next request if both messages are whole, or else close.
+
+        After an unfinished response or an unread body, Hypercorn would keep the connection open, without a
+        time limit.
+        """
+        if self.stream is not None:
+            return
+        if self.connection.our_state is self.connection.their_state is h11.DONE:
+            await super()._maybe_recycle()
+        else:
+            await self.can_read.set()
+            await self.send(Closed())
 
     async def _check_protocol(self, event: h11.Request) -> None:
         """Do nothing, so that Hypercorn never switches to HTTP/2."""

@@ -52,7 +52,7 @@ class LogFile(ResponseBody):
         self._render = render
         self._last = 0
 
-    async def __aenter__(self) -> "LogFile":
+    async def __aenter__(self) -> LogFile:
         return self
 
     async def __aexit__(self, *_: object) -> None:

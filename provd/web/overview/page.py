@@ -83,7 +83,7 @@ class HostFilter:
     page: int = 1
 
     @classmethod
-    def read(cls, args: MultiDict[str, str], remembered_view: str = "") -> "HostFilter":
+    def read(cls, args: MultiDict[str, str], remembered_view: str = "") -> HostFilter:
         """Parse the filters, order, layout and page from a URL's query.
 
         Unknown values fall back to defaults.

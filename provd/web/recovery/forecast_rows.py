@@ -5,7 +5,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 from itertools import pairwise
 from math import log
-from typing import TypeVar
 
 from attrs import evolve, frozen
 
@@ -22,8 +21,6 @@ from provd.domain.recovery.forecast.result import (
     Way,
 )
 from provd.domain.text.wording import age
-
-T = TypeVar("T")
 
 _SCALE = (60, 3600, 86_400, 7 * 86_400, 30 * 86_400)
 """The bounds of the four parts of an age bar, in seconds."""
@@ -203,7 +200,7 @@ def _shown_recovery(guest: GuestForecast, forecast: NodeForecast) -> ShownRecove
     )
 
 
-def _label_by_failure(pairs: Iterable[tuple[Failure, T]]) -> list[tuple[str, T]]:
+def _label_by_failure[T](pairs: Iterable[tuple[Failure, T]]) -> list[tuple[str, T]]:
     """Merge equal items, and label each with the failure after which it applies. Empty label: after both."""
     failures = defaultdict[T, set[Failure]](set)
     for failure, item in pairs:

@@ -2,7 +2,6 @@
 
 import os
 import re
-import shutil
 import signal
 import subprocess
 import sys
@@ -56,11 +55,7 @@ def is_open(path, process):
     return any(link.resolve() == path for link in Path(f"/proc/{process.pid}/fd").iterdir())
 
 
-def test_ctrl_c_leaves_only_the_evidence(tmp_path, monkeypatch):
-    """Debian's ordinary busybox is linked dynamically, like this one, and cannot be in the live system."""
-    (tmp_path / "bin").mkdir()
-    shutil.copy("/bin/true", tmp_path / "bin/busybox")
-    monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=os.pathsep)
+def test_ctrl_c_leaves_only_the_evidence(tmp_path):
     with booting_trial(tmp_path) as trial:
         os.killpg(trial.pid, signal.SIGINT)
         output = trial.stdout.read()

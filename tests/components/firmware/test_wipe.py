@@ -5,7 +5,6 @@ from pathlib import Path
 from components.firmware.disk_images import DATA, SIZE, make_disk
 from components.firmware.vm_labs import messages, needs_rack, running
 from deploy.lab.vm_lab.machine import Firmware
-from provd.baremetal.live_system.system import find_program
 from provd.domain.activity import Event
 from provd.domain.baremetal.boot_loaders import SHIM
 
@@ -49,10 +48,9 @@ async def test_erases_the_selected_disks(tmp_path: Path) -> None:
         assert "downloaded grubx64.efi by TFTP" in told
         assert "downloaded snponly.efi by TFTP" in told
         disks = (await rack.call("GET", f"{path}/certificate"))["disks"]
-        by_firmware = "NVMe format" if find_program("nvme") is not None else "overwrite"
         assert {disk["key"]: disk["method"] for disk in disks} == {
             "PROVD-DISK": "overwrite",
-            "NVME-1": by_firmware,
+            "NVME-1": "NVMe format",
             "KEPT-1": "",
         }
 

@@ -32,16 +32,13 @@ def missing() -> list[str]:
         "dnsmasq",
         "xorriso",
         "sshd",
-        "busybox",
         "mkfs.ext4",
         "openssl",
-        "memtester",
-        "smartctl",
         "efibootmgr",
     )
     path = f"{os.environ['PATH']}:/usr/sbin:/sbin"
     lacks = [program for program in programs if shutil.which(program, path=path) is None]
-    files = [*AAVMF, OVMF_CODE, Path("/usr/lib/ipxe/snponly.efi")]
+    files = [*AAVMF, OVMF_CODE]
     return (
         lacks + [str(file) for file in files if not file.exists()] + (["root"] if os.geteuid() != 0 else [])
     )

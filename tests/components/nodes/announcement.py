@@ -18,7 +18,7 @@ class Announcement:
     """The names that are only among those that every system has, and that nobody would look at."""
 
     @classmethod
-    def of(cls, forecast, known: set[str]) -> "Announcement":
+    def of(cls, forecast, known: set[str]) -> Announcement:
         """The parentheses at the end of a name are a remark, unless the name is one of the `known` paths."""
         lists = defaultdict(set)
         exact = set(map(shown, known))

@@ -6,7 +6,8 @@ from pathlib import Path
 from components.nodes import catalog, stand_ins
 from components.nodes.internet import ROUTER
 from components.nodes.repositories import signing_keys
-from components.service.container import ENVIRONMENT, cached, digest, run
+from components.service.container import PATH
+from components.service.mirrors import cached, digest, run
 
 INSTALLED = (
     "systemd-sysv,iproute2,openssh-server,postfix,ca-certificates,acl,libcap2-bin,cron,kmod,nano,tzdata"
@@ -84,7 +85,7 @@ def image() -> Path:
             catalog.publish(new / "web", keys, sorted(debian().glob("pool/*.deb")), installed)
             for deb in (stand_ins.debian_keyring(keys), *installed):
                 deb.build(root / "tmp")
-        environment = ("env", "-i", f"PATH={ENVIRONMENT['PATH']}", "DEBIAN_FRONTEND=noninteractive")
+        environment = ("env", "-i", f"PATH={PATH}", "DEBIAN_FRONTEND=noninteractive")
         run("chroot", str(root), *environment, "sh", "-ec", INSTALL)
 
     sources = ("image.py", "catalog.py", "stand_ins.py", "repositories.py")

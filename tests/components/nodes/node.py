@@ -14,7 +14,8 @@ from attrs import define, field
 
 from components.nodes import internet
 from components.nodes.image import image
-from components.service.container import ENVIRONMENT, Container, run, writable
+from components.service.container import PATH, Container, writable
+from components.service.mirrors import run
 from provd.domain.errors import SshFailed
 from provd.system.ssh.ssh_client import OUTPUT_LIMIT, Completed
 from support.namespaces import obstacle
@@ -78,7 +79,7 @@ class Node:
                 capture_stdout=True,
                 capture_stderr=True,
                 check=False,
-                env={"PATH": f"{ENVIRONMENT['PATH']}:/sbin:/bin", "HOME": "/root", "USER": "root"},
+                env={"PATH": f"{PATH}:/sbin:/bin", "HOME": "/root", "USER": "root"},
             )
         if len(done.stdout) + len(done.stderr) > OUTPUT_LIMIT:
             raise SshFailed(f"{command.split()[0]} printed more than {OUTPUT_LIMIT >> 20} MiB")
@@ -92,7 +93,7 @@ def new_node() -> Iterator[Node]:
     """A running node as the installer leaves it, with its own machine ID and keys."""
     with writable(image() / "root") as root:
         identity = ("sh", "-ec", IDENTITY, "sh", secrets.token_hex(16))
-        run("chroot", str(root), *identity, PATH=ENVIRONMENT["PATH"])
+        run("chroot", str(root), *identity, PATH=PATH)
         node = Node(Container(root, {}, ("--timezone=off", "--resolv-conf=off")))
         try:
             node.start()

@@ -9,7 +9,7 @@ from tempfile import TemporaryDirectory
 
 from attrs import Factory, frozen
 
-from components.service.container import run
+from components.service.mirrors import run
 
 SH = "#!/bin/sh\n"
 
@@ -72,7 +72,7 @@ class Suite:
     fields: str = ""
     """More lines for the Release file."""
 
-    def publish(self, web: Path, keys: "Keys") -> None:
+    def publish(self, web: Path, keys: Keys) -> None:
         top = web / self.address
         release = [f"Origin: {self.origin}", f"Suite: {self.name}", f"Codename: {self.name}"]
         release += [f"Date: {formatdate(usegmt=True)}", "Architectures: amd64", *self.fields.splitlines()]

@@ -112,7 +112,8 @@ async def installing(directory, cards, management_nic=None, *, with_pve2=False):
     """
     write_programs(directory / "programs")
     environment = {
-        "PATH": f"{directory}/programs:{os.environ['PATH']}",
+        "PATH": os.environ["PATH"],
+        "PROVD_LIVE_PROGRAMS": f"{directory}/programs",
         "PYTHONPATH": f"{ROOT}:{ROOT}/tests",
         "PROVD_CONFIG": f"{directory}/provisioning.yaml",
         "STATE_DIRECTORY": f"{directory}/state",

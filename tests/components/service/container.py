@@ -1,6 +1,6 @@
 """A Debian machine with systemd in a container (systemd-nspawn), without a network. It needs root.
 
-The root file systems and the locked libraries are cached in /var/cache/provd-tests.
+The root file systems are cached in /var/cache/provd-tests.
 """
 
 import os
@@ -9,11 +9,8 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
-import tomllib
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
-from hashlib import sha256
 from itertools import count
 from pathlib import Path
 from select import POLLIN, poll
@@ -21,22 +18,18 @@ from tempfile import TemporaryDirectory
 
 import pytest
 from attrs import define, field
-from packaging.markers import Marker
 
-from deploy.lab.cluster.locked_file import exclusive
+from components.service import mirrors
+from components.service.mirrors import CACHE, CHECKOUT, cached, digest, run
 from support.namespaces import obstacle
 from support.pidfd import pidfd_open
 from support.timeouts import TIMEOUT
 
-CHECKOUT = Path(__file__).parents[3]
 CHECKOUT_INSIDE = "/srv/provd"
-LIBRARIES_INSIDE = "/srv/libraries"
-BACKEND_INSIDE = "/srv/backend"
 LINK = "https://192.0.2.1:8080/sign-in?token="
 """How a sign-in link begins, after `Container.connect`."""
-CACHE = Path("/var/cache/provd-tests")
 NEEDED = re.findall(r"^[^#\s]+", (CHECKOUT / "deploy/debian/packages").read_text(), re.MULTILINE)
-PACKAGES = ",".join(["systemd-sysv", "passwd", "iproute2", "python3-venv", *NEEDED])
+PACKAGES = ",".join(["apt", "systemd-sysv", "passwd", "iproute2", "python3-venv", *NEEDED])
 """The name of a cached file system has their digest, so a change builds a new one."""
 MORE_PACKAGES = {"bookworm": "", "trixie": ",git"}
 NO_MANUALS = """\
@@ -46,16 +39,11 @@ for each in doc locale man; do
 done
 """
 """The same with mmdebstrap's `--dpkgopt` takes a quarter longer."""
-PYTHON = {"bookworm": "3.11", "trixie": "3.13"}
 
 CGROUPS = [Path("/sys/fs/cgroup") / name for name in ("", "systemd", "unified")]
 NUMBERS = count(1)
 
-ENVIRONMENT = {
-    "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
-    "PIP_NO_INDEX": "1",
-    "PIP_FIND_LINKS": f"{LIBRARIES_INSIDE} {BACKEND_INSIDE}",
-}
+PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"
 
 MISSING = [
     program
@@ -68,20 +56,6 @@ needs_containers = pytest.mark.skipif(
 
 
 # --- the cached file systems ---
-
-
-def cached(name: str, build: Callable[[Path], None]) -> Path:
-    """The directory `name` in the cache. One process builds it if it is missing."""
-    CACHE.mkdir(parents=True, exist_ok=True)
-    done = CACHE / name
-    new = CACHE / f"{name}.new"
-    with exclusive(new):
-        if not done.exists():
-            shutil.rmtree(new, ignore_errors=True)
-            new.mkdir()
-            build(new)
-            new.rename(done)
-    return done
 
 
 def debian(release: str, packages: str = "") -> Path:
@@ -100,65 +74,6 @@ def debian(release: str, packages: str = "") -> Path:
     return cached(f"{release}-{digest(packages + NO_MANUALS)}", build)
 
 
-def libraries(release: str) -> Path:
-    """Wheels of the locked libraries."""
-    lock = (CHECKOUT / "requirements.lock").read_text()
-    python = PYTHON[release]
-
-    def build(new: Path) -> None:
-        wanted = new / "requirements"
-        wanted.write_text("\n".join(requirements(lock, python)))
-        pip = (sys.executable, "-m", "pip", "download", "--quiet", "--no-deps", "--only-binary=:all:")
-        run(*pip, "--require-hashes", f"--python-version={python}", f"-r{wanted}", f"--dest={new}")
-
-    return cached(f"libraries-{python}-{digest(lock)}", build)
-
-
-def build_backend() -> Path:
-    """Wheels of what pip needs to build provd's own."""
-    needed = tomllib.loads((CHECKOUT / "pyproject.toml").read_text())["build-system"]["requires"]
-
-    def build(new: Path) -> None:
-        run(
-            sys.executable,
-            "-m",
-            "pip",
-            "download",
-            "--quiet",
-            "--only-binary=:all:",
-            f"--dest={new}",
-            *needed,
-        )
-
-    return cached(f"build-{digest(str(needed))}", build)
-
-
-def requirements(lock: str, python: str) -> Iterator[str]:
-    """Those for this version, without markers: `pip download` evaluates them for its own Python."""
-    for entry in re.split(r"\n(?=\w)", lock):
-        _, _, marker = entry.partition("\\")[0].partition(";")
-        if not marker or Marker(marker).evaluate({"python_full_version": f"{python}.0"}):
-            yield entry.replace(f";{marker}", "")
-
-
-def digest(text: str) -> str:
-    return sha256(text.encode()).hexdigest()[:12]
-
-
-def run(*command: str, **environ: str) -> str:
-    """What a command on this computer writes. `environ` are more variables for it."""
-    ended = subprocess.run(
-        command,
-        env=os.environ | environ,
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    assert ended.returncode == 0, f"{command}: {ended.stdout}{ended.stderr}"
-    return ended.stdout
-
-
 # --- the machine ---
 
 
@@ -173,6 +88,8 @@ class Container:
     """More options for systemd-nspawn."""
     network: str = "--private-network"
     """The option of systemd-nspawn that chooses its network."""
+    variables: Mapping[str, str] = frozendict()
+    """The environment of its commands."""
     name: str = field(factory=lambda: f"provd-test-{os.getpid()}-{next(NUMBERS)}")
     leader: int = 0
     """The process ID of its systemd. 0: the machine is off."""
@@ -248,7 +165,7 @@ class Container:
             text=True,
             check=False,
             timeout=TIMEOUT,
-            env=ENVIRONMENT,
+            env={"PATH": PATH, **self.variables},
         )
         assert ended.returncode == 0 or not check, f"{command}: {ended.stdout}"
         return ended.stdout
@@ -308,12 +225,11 @@ def writable(system: Path) -> Iterator[Path]:
 
 @contextmanager
 def container(release: str, compiled: Path) -> Iterator[Container]:
-    """A new machine that is off. It has this checkout and the wheels of the libraries."""
+    """A new machine that is off. It has this checkout, Debian's own Python, and the local mirrors."""
     with writable(debian(release)) as root:
-        wheels = {libraries(release): LIBRARIES_INSIDE, build_backend(): BACKEND_INSIDE}
-        customize = root / f"etc/python{PYTHON[release]}/sitecustomize.py"
-        shutil.copyfile(Path(__file__).with_name("compile_once.py"), customize)
-        machine = Container(root, {CHECKOUT: CHECKOUT_INSIDE, **wheels}, [f"--bind={compiled}:/srv/compiled"])
+        (root / "etc/apt/sources.list").write_text(mirrors.apt_source(release))
+        mounts = {CHECKOUT: CHECKOUT_INSIDE, CACHE: str(CACHE)}
+        machine = Container(root, mounts, [f"--bind={compiled}:/srv/compiled"], variables=mirrors.variables())
         try:
             yield machine
         finally:

@@ -15,12 +15,12 @@ from attrs import frozen
 from components.service.container import (
     CHECKOUT,
     CHECKOUT_INSIDE,
-    ENVIRONMENT,
+    PATH,
     Container,
     debian,
-    run,
     writable,
 )
+from components.service.mirrors import CACHE, python_mirror, run
 from deploy.lab.machine.root_directory import write_file
 
 PACKAGES = (
@@ -55,7 +55,7 @@ compression_level = 1
 """,
 }
 VARIABLES = {
-    "PATH": ENVIRONMENT["PATH"],
+    "PATH": PATH,
     "HOME": "/root",
     "DOCKER_HOST": "unix:///run/podman/podman.sock",
     "DOCKER_BUILDKIT": "0",  # With Podman, Compose would pull BuildKit from Docker Hub.
@@ -98,9 +98,15 @@ class Engine:
         self.shell(f"cd {CHECKOUT_INSIDE}; git init -b main; git remote add origin .; git add .")
 
     def _import_base_image(self) -> None:
-        """Create the image that the Dockerfile begins with. It trusts what this computer trusts."""
+        """Create the image that the Dockerfile begins with. It trusts what this computer trusts.
+
+        It also has the mirror of Python for uv.
+        """
         trust = " ".join(f"--change 'ENV {name}=/trusted.crt'" for name in ("SSL_CERT_FILE", "PIP_CERT"))
-        create = f"tar -c -C /srv/base . -C /srv trusted.crt | podman import {trust} - {BASE}"
+        mirror = python_mirror()
+        trust += f" --change 'ENV UV_PYTHON_DOWNLOADS_JSON_URL={mirror}/downloads.json'"
+        files = f"-C /srv/base . -C /srv trusted.crt -C / {mirror.relative_to('/')}"
+        create = f"tar -c {files} | podman import {trust} - {BASE}"
         self.shell(f"podman image exists {BASE} || {create}")
 
     def build_layers(self) -> None:
@@ -141,7 +147,11 @@ def open_engine(storage: Path, namespace: str) -> Iterator[Engine]:
         shutil.copyfile("/etc/resolv.conf", root / "etc/resolv.conf")
         machine = Container(
             root,
-            {debian("trixie", "apt,passwd"): "/srv/base", Path(CERTIFICATES): "/srv/trusted.crt"},
+            {
+                debian("trixie", "apt,passwd"): "/srv/base",
+                Path(CERTIFICATES): "/srv/trusted.crt",
+                CACHE: str(CACHE),
+            },
             [
                 f"--bind={storage}:/var/lib/containers",
                 "--capability=all",

@@ -13,7 +13,6 @@ from components.service.neighbours import MIRROR, PC, Neighbours, neighbours
 from deploy.lab.homelab import CLUSTER_IP, CLUSTER_PASSWORD
 from support.browser import chromium
 from support.browser.first_hour import walk
-from support.namespaces import set_namespace
 from support.timeouts import TIMEOUT
 
 needs_chromium = pytest.mark.skipif(chromium.find() is None, reason="missing: chromium")
@@ -38,7 +37,7 @@ def add_first_node(machine: Container, printed: str, directory: Path) -> None:
 def browse(leader: int, link: str, others: Neighbours) -> tuple[str, str]:
     """Run it in a thread of its own, which stays in the network of the process `leader`."""
     with open(f"/proc/{leader}/ns/net") as network:
-        set_namespace(network.fileno())
+        os.setns(network, os.CLONE_NEWNET)
     # A proxy of this computer is not in that network.
     environ = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
     expect.set_options(timeout=TIMEOUT * 1000)

@@ -1,10 +1,12 @@
 """Builds the Debian package, and installs it or the checkout with `deploy/proxmox-container`."""
 
 import os
-import sys
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
-from components.service.container import CHECKOUT, ENVIRONMENT, Container, libraries, run
+from components.service import mirrors
+from components.service.container import Container
+from components.service.mirrors import CHECKOUT, run
 
 PACKAGE_INSIDE = "/tmp/provd.deb"
 PROXMOX = {
@@ -26,19 +28,20 @@ esac
 """The programs of Proxmox VE that `deploy/proxmox-container` calls. The container exists already."""
 
 
-def build_package(directory: Path) -> Path:
-    """From the wheels that the tests keep."""
-    built = run(
-        f"{CHECKOUT}/deploy/debian/build",
-        str(directory),
-        PATH=f"{Path(sys.executable).parent}:{os.environ['PATH']}",
-        PYTHONS="3.11 3.13",
-        UV_NO_INDEX="1",
-        UV_FIND_LINKS=",".join(str(libraries(release)) for release in ("bookworm", "trixie")),
-        DPKG_DEB_COMPRESSOR_TYPE="gzip",  # xz is slow, and lintian refuses a package without compression.
-        DPKG_DEB_COMPRESSOR_LEVEL="1",
-    )
-    return Path(built.strip())
+def build_package(directory: Path, checkout: Path = CHECKOUT, **environ: str) -> Path:
+    """From the local mirrors, with the live system of Debian 13."""
+    with TemporaryDirectory() as scratch:
+        sources, settings = Path(scratch, "sources.list"), Path(scratch, "apt.conf")
+        sources.write_text(mirrors.apt_source("trixie"))
+        settings.write_text(f'Dir::Etc::sourcelist "{sources}"; Dir::Etc::sourceparts "/dev/null";')
+        variables = mirrors.variables() | {
+            "PATH": f"{CHECKOUT}/.venv-uv/bin:{os.environ['PATH']}",
+            "APT_CONFIG": str(settings),
+            # xz is slow, and lintian refuses a package without compression.
+            "DPKG_DEB_COMPRESSOR_TYPE": "gzip",
+            "DPKG_DEB_COMPRESSOR_LEVEL": "1",
+        }
+        return Path(run(f"{checkout}/deploy/debian/build", str(directory), **variables | environ).strip())
 
 
 def proxmox_container(machine: Container, directory: Path, *arguments: str) -> str:
@@ -54,5 +57,5 @@ def proxmox_container(machine: Container, directory: Path, *arguments: str) -> s
         PATH=f"{programs}:{os.environ['PATH']}",
         LEADER=str(machine.leader),
         PACKAGE=arguments[-1],
-        **{name: value for name, value in ENVIRONMENT.items() if name != "PATH"},
+        **machine.variables,
     )

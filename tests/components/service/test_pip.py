@@ -1,5 +1,6 @@
 """A wheel and a git URL, installed with pip, become a service that installs a host."""
 
+import re
 import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -12,9 +13,9 @@ from components.service.container import (
     Container,
     container,
     needs_containers,
-    run,
 )
 from components.service.first_node import add_first_node, needs_chromium
+from components.service.mirrors import run
 from components.service.neighbours import MIRROR, NODES, neighbours
 from deploy.lab.homelab import CLUSTER_IP, CLUSTER_PASSWORD
 
@@ -68,6 +69,7 @@ def set_up(release: str, source: str, venv: str, compiled: Path) -> Iterator[tup
         yield machine, printed
         assert LINK in machine.run("provd", "setup")
         machine.run("provd", "setup", "--purge", "--yes")
+        machine.run("rm", "-r", "/usr/local/lib/uv-python")
         assert machine.traces() == before
 
 
@@ -76,7 +78,9 @@ def pip_install(machine: Container, source: str, venv: str) -> None:
     copy.mkdir(parents=True)
     for name in SOURCES:
         (shutil.copytree if (CHECKOUT / name).is_dir() else shutil.copy)(CHECKOUT / name, copy / name)
-    machine.run("python3", "-m", "venv", venv)
+    manual = (CHECKOUT / "deploy/docs/install.md").read_text()
+    [commands] = re.findall(r"(?s)```sh\n(python3 -m venv .*?)```", manual)
+    machine.run("sh", "-ec", commands.replace("sudo ", "").replace("~/provd", venv).replace("~", "/srv"))
     if source == "git":
         commit = "git -c user.name=test -c user.email=test@localhost commit --quiet --message sources"
         run("sh", "-ec", f"cd {copy}; git init --quiet; git add .; {commit}", GIT_CONFIG_GLOBAL="/dev/null")

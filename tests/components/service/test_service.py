@@ -16,7 +16,6 @@ from components.service.container import (
     CHECKOUT,
     CHECKOUT_INSIDE,
     LINK,
-    PYTHON,
     Container,
     container,
     needs_containers,
@@ -88,8 +87,7 @@ def test_package(tmp_path: Path, compiled: Path, debian_package: Path) -> None:
     """The same with the package, which a Proxmox VE node without internet access installs in a container."""
     with container("trixie", compiled) as machine:
         machine.power_on()
-        # Only the installation from a checkout needs these.
-        machine.run("dpkg", "--purge", "python3-venv", f"python{PYTHON['trixie']}-venv")
+        machine.run("sh", "-ec", "rm /usr/bin/python3* /etc/apt/sources.list")  # The package needs neither.
         before = machine.traces()
         machine.connect()
         assert LINK in proxmox_container(machine, tmp_path, "--id", "100", str(debian_package))
@@ -174,6 +172,7 @@ def run_doctor(machine: Container) -> None:
     checks = json.loads(machine.run("sh", "-c", "provd doctor --output json 2>/dev/null", check=False))[
         "checks"
     ]
+    assert not [check for check in checks if check["name"] == "loaders" and check["status"] == "blocked"]
     assert "Traceback" not in machine.run("journalctl", "-u", "provd"), checks
     ports = [check["message"] for check in checks if check["name"] == "ports"]
     assert ports, checks

@@ -1,10 +1,11 @@
 """A client that openapi-python-client generates from the OpenAPI document works without changes."""
 
 import json
-import sys
 from importlib import import_module
 from io import BytesIO
+from pathlib import Path
 
+import pytest
 import trio
 
 from package.web.page_lab import host_in
@@ -13,7 +14,10 @@ from provd.web.app import create_app
 from provd.web.http import server
 from provd.web.http.openapi import document
 
+GENERATOR = Path(__file__).parents[3] / ".venv-generator/bin/openapi-python-client"
 
+
+@pytest.mark.skipif(not GENERATOR.exists(), reason="missing: the generator, which deploy/test installs")
 async def test_generated_client(parts, tmp_path, monkeypatch):
     await host_in(parts, State.INSTALLING)
     app = create_app(parts)
@@ -21,7 +25,7 @@ async def test_generated_client(parts, tmp_path, monkeypatch):
     (tmp_path / "openapi.json").write_text(json.dumps(openapi))
     (tmp_path / "generator.yaml").write_text("post_hooks: []")  # They only format the code.
     generate = ["generate", "--path=openapi.json", "--config=generator.yaml", "--meta=none"]
-    await trio.run_process([sys.executable, "-m", "openapi_python_client", *generate], cwd=tmp_path)
+    await trio.run_process([GENERATOR, *generate], cwd=tmp_path)
 
     sources = {path.stem: path.read_text() for path in tmp_path.glob("provd_client/api/*/*.py")}
     for path in openapi["paths"].values():

@@ -1,7 +1,6 @@
 """The lab's installer image and live system, used by the real daemon."""
 
 import io
-import os
 from pathlib import Path
 
 import httpx
@@ -37,7 +36,7 @@ async def test_erases_disks_and_tests_the_hardware(tmp_path: Path) -> None:
     lab = homelab.prepare(
         tmp_path / "lab", port=homelab.free_port(), nodes=0, specs=BARE[:1], own_images=True
     )
-    environ = {"PATH": f"{lab.programs}:{os.environ['PATH']}", "PROVD_API_TOKEN": TOKEN}
+    environ = {"PROVD_LIVE_PROGRAMS": str(lab.programs), "PROVD_API_TOKEN": TOKEN}
     environ["RUNTIME_DIRECTORY"] = str(tmp_path / "run")
     log = tmp_path / "provd.log"
     daemon = start_provd(("serve", "--config", str(lab.configuration)), out=log, err=log, environ=environ)

@@ -36,7 +36,7 @@ class Judge:
     @classmethod
     def at_death(
         cls, before: ClusterState, after: ClusterState, writes: Sequence[float], guests: Sequence[Json]
-    ) -> "Judge":
+    ) -> Judge:
         return cls(
             before=before,
             writes=writes,

@@ -15,7 +15,7 @@ class SurvivingData:
     """Also replicas and directories."""
     backups: frozenset[Mark] = frozenset()
 
-    def __or__(self, other: "SurvivingData") -> "SurvivingData":
+    def __or__(self, other: SurvivingData) -> SurvivingData:
         return SurvivingData(self.volumes | other.volumes, self.backups | other.backups)
 
     def of(self, vmid: int, key: str) -> list[Mark]:

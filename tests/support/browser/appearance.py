@@ -67,7 +67,7 @@ class Screenshots:
     all_pages: bool
 
     @classmethod
-    def open(cls, temporary: pytest.TempPathFactory) -> "Screenshots":
+    def open(cls, temporary: pytest.TempPathFactory) -> Screenshots:
         named = os.environ.get("PROVD_SCREENSHOTS")
         directory = Path(named) if named else temporary.getbasetemp() / "screenshots"
         directory.mkdir(parents=True, exist_ok=True)

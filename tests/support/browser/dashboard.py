@@ -5,7 +5,7 @@ from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import trio
 from attrs import Factory, define
@@ -15,8 +15,6 @@ from provd.parts import Parts
 from provd.web.app import create_app
 from provd.web.http import auth, server
 from support.timeouts import TIMEOUT
-
-T = TypeVar("T")
 
 
 @define(eq=False)
@@ -29,7 +27,7 @@ class Dashboard:
     cookies: Any = None
     visits: ExitStack = Factory(ExitStack)
 
-    def do(self, work: Callable[..., Awaitable[T]], *args: object, **more: object) -> T:
+    def do[T](self, work: Callable[..., Awaitable[T]], *args: object, **more: object) -> T:
         """Call an async function whose first argument is `parts`."""
         return trio.from_thread.run(partial(work, self.parts, *args, **more), trio_token=self.thread)
 

@@ -8,7 +8,7 @@ from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import trio
 from attrs import Factory, define
@@ -21,8 +21,6 @@ from provd.web.http import auth
 from support.daemon.world import Json, World, open_world
 from support.timeouts import TIMEOUT
 
-T = TypeVar("T")
-
 
 @define(eq=False)
 class Homelab:
@@ -34,7 +32,7 @@ class Homelab:
     visits: ExitStack = Factory(ExitStack)
     """They end before the daemon, or a browser would report its lost connection."""
 
-    def do(self, work: Callable[..., Awaitable[T]], *args: object, **more: object) -> T:
+    def do[T](self, work: Callable[..., Awaitable[T]], *args: object, **more: object) -> T:
         """Call any async method of the world."""
         return trio.from_thread.run(partial(work, *args, **more), trio_token=self.thread)
 

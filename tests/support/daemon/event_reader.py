@@ -57,7 +57,7 @@ class EventReader:
                     self.raw += event.data
                     self._more.set()
                     self._more = trio.Event()
-        except (trio.BrokenResourceError, h11.RemoteProtocolError):
+        except trio.BrokenResourceError, h11.RemoteProtocolError:
             pass  # killed in the middle of a chunk
         finally:
             self.ended.set()

@@ -18,7 +18,7 @@ from math import inf
 from pathlib import Path
 from subprocess import DEVNULL
 from tempfile import TemporaryDirectory
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx
 import pytest
@@ -53,7 +53,6 @@ from support.timeouts import TIMEOUT
 TOKEN = f"provd_{secrets.token_urlsafe(32)}"
 
 Json = dict[str, Any]
-T = TypeVar("T")
 
 _before: Callable[..., None] | None = None
 
@@ -104,7 +103,7 @@ class DaemonProxy:
             self.inside += 1
             try:
                 await self._forward(port, machine)
-            except* (OSError, trio.BrokenResourceError, trio.ClosedResourceError):
+            except* OSError, trio.BrokenResourceError, trio.ClosedResourceError:
                 pass
             finally:
                 self.inside -= 1
@@ -177,7 +176,7 @@ class World:
         arguments = ("serve", "--config", str(self.lab.configuration))
         settings = {
             **os.environ,
-            "PATH": f"{self.lab.programs}:{os.environ['PATH']}",
+            "PROVD_LIVE_PROGRAMS": str(self.lab.programs),
             "PROVD_API_TOKEN": TOKEN,
             "RUNTIME_DIRECTORY": str(self.lab.directory / "run"),
             **environ,
@@ -305,12 +304,12 @@ class World:
         """
         return await self.when(partial(self.operation, operation), lambda now: not now["active"], pause=0.4)
 
-    async def when(self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], **more: float) -> T:
+    async def when[T](self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], **more: float) -> T:
         """The first result of `look` that is `right`. It is called again when the daemon has written."""
         with trio.fail_after(self.time_limit):
             return await self.watch(look, right, **more)
 
-    async def watch(
+    async def watch[T](
         self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], pause: float = 0
     ) -> T:
         """`when` without a time limit. Two looks are at least `pause` seconds apart."""

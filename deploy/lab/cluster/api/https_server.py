@@ -235,7 +235,7 @@ class Server:
                     return
                 tls = trio.SSLStream(stream, context, server_side=True, https_compatible=True)
                 await self._serve_http(tls)
-            except* (trio.BrokenResourceError, h11.RemoteProtocolError):
+            except* trio.BrokenResourceError, h11.RemoteProtocolError:
                 pass  # Errors of a client only affect its own connection, also in a terminal's nursery.
 
     def drops_packets_of(self, peer: str) -> bool:
@@ -369,7 +369,7 @@ def parameters_in(query: str, content_type: str, body: bytes) -> dict[str, str]:
         return found | dict(parse_qsl(text, keep_blank_values=True))
     try:
         document = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         document = None
     if not isinstance(document, dict):
         fail_parameters({"body": "malformed JSON string"})

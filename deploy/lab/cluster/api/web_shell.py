@@ -2,6 +2,7 @@
 
 import os
 import pty
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -128,7 +129,5 @@ async def _kill(shell: trio.Process) -> None:
 
 
 async def serve_terminal(stream: trio.abc.Stream, received: bytes, root: Path) -> None:
-    try:
+    with suppress(trio.BrokenResourceError):  # The client has left before it read the last prompt.
         await Terminal(stream, Connection(ConnectionType.SERVER, trailing_data=received)).serve(root)
-    except* trio.BrokenResourceError:  # The client has left before it read the last prompt.
-        pass

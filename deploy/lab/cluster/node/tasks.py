@@ -26,7 +26,7 @@ class Upid:
     user: str = "root@pam"
 
     @classmethod
-    def parse(cls, text: str) -> "Upid | None":
+    def parse(cls, text: str) -> Upid | None:
         found = SHAPE.fullmatch(text)
         if found is None:
             return None

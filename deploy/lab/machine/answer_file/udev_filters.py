@@ -6,7 +6,7 @@ with `all`, missing properties count as matches.
 
 import re
 from collections.abc import Mapping, Sequence
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from deploy.lab.machine.errors import InstallerRefused
 
@@ -14,9 +14,6 @@ from deploy.lab.machine.errors import InstallerRefused
 class HasUdev(Protocol):
     @property
     def udev(self) -> dict[str, str]: ...
-
-
-Device = TypeVar("Device", bound=HasUdev)
 
 
 def compile_glob(glob: str) -> re.Pattern[str]:
@@ -73,13 +70,15 @@ def _char_class(members: str, negated: bool) -> str:
     return f"[{'^' if negated else ''}{''.join(alternatives)}]"
 
 
-def first_match(filters: Mapping[str, str], devices: Sequence[Device]) -> Device | None:
+def first_match[Device: HasUdev](filters: Mapping[str, str], devices: Sequence[Device]) -> Device | None:
     """The first device that matches any of the filters: for NICs, and for the disk of ext4 and xfs."""
     hits = all_matches(filters, devices, require_all=False)
     return hits[0] if hits else None
 
 
-def all_matches(filters: Mapping[str, str], devices: Sequence[Device], *, require_all: bool) -> list[Device]:
+def all_matches[Device: HasUdev](
+    filters: Mapping[str, str], devices: Sequence[Device], *, require_all: bool
+) -> list[Device]:
     """All matching devices, for ZFS and Btrfs.
 
     With `require_all`, missing properties count as matches: `{"NOSUCHKEY": "x"}` selects every disk (measured

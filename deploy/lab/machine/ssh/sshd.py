@@ -118,7 +118,7 @@ def end_leftover(root: Path) -> None:
     """
     try:
         pid = int((root / ".sshd.pid").read_text())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return
     shown = subprocess.run(["ps", "-p", str(pid), "-ww", "-o", "args="], capture_output=True, text=True)
     if f" {root / 'etc/ssh/sshd_config'} " in shown.stdout.replace("\n", " "):

@@ -1,6 +1,5 @@
 """The closed LAN of a trial, with its router, an inventory, provd and two machines."""
 
-import os
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from copy import deepcopy
@@ -14,7 +13,7 @@ import yaml
 from attrs import frozen
 
 from deploy.lab.cluster.node import shadow
-from deploy.lab.vm_guest.packages import unpacked
+from deploy.lab.vm_guest.packages import files_for_hosts
 from deploy.lab.vm_lab import processes
 from deploy.lab.vm_lab.daemon import HTTP_PORT, Provd, api_client, provisioning
 from deploy.lab.vm_lab.iso import inventory, pool
@@ -76,8 +75,7 @@ class IsoLab:
 async def open_iso_lab(state: TrialState, port: int, token: str, *, has_kvm: bool) -> AsyncIterator[IsoLab]:
     """Create the LAN. provd and the machines are not started yet. At the end, all of it is stopped."""
     directory = state.directory
-    busybox = next((await _unpacked("busybox-static", directory)).glob("**/bin/busybox"))
-    ipxe = await _unpacked("ipxe", directory)
+    files = await trio.to_thread.run_sync(files_for_hosts, directory / "debian")
     async with AsyncExitStack() as stack:
         lan = stack.enter_context(open_lan())
         first, second = (_machine(name, directory, lan, has_kvm=has_kvm) for name in ADDRESSES)
@@ -98,10 +96,10 @@ async def open_iso_lab(state: TrialState, port: int, token: str, *, has_kvm: boo
 
         port = await forward(lan.server, port, ("127.0.0.1", HTTP_PORT))
         client = await stack.enter_async_context(api_client(port, token, seconds=REQUEST_SECONDS))
-        launcher = lan.inside(lan.server, ["env", f"PATH={busybox.parent}:{os.environ['PATH']}"])
+        launcher = lan.inside(lan.server, ["env", f"PROVD_LIVE_PROGRAMS={files}/live"])
         lab = IsoLab(
             provd=Provd(directory=directory, launcher=launcher, client=client, token=token),
-            loader_dir=ipxe / "usr/lib/ipxe",
+            loader_dir=files / "ipxe",
             machines=(first, second),
             login=Login(
                 lan, {address: state.progress.password_of(name) for name, address in ADDRESSES.items()}
@@ -120,14 +118,6 @@ async def open_iso_lab(state: TrialState, port: int, token: str, *, has_kvm: boo
                 await lab.provd.stop_provd()
                 for machine in lab.machines:
                     await machine.power_off()
-
-
-async def _unpacked(package: str, directory: Path) -> Path:
-    """Return the files of a package that provd sends to machines.
-
-    It is not installed, because that would change this computer's initramfs or boot menu.
-    """
-    return await trio.to_thread.run_sync(unpacked, package, directory / "debian")
 
 
 def _machine(name: str, directory: Path, lan: Lan, *, has_kvm: bool) -> BlankMachine:

@@ -57,7 +57,7 @@ class ProxmoxApi:
             raise Failed(f"{what} has failed: {response.status_code} {response.reason_phrase}")
         try:
             value: Any = response.json()["data"][name]
-        except (ValueError, LookupError, TypeError):
+        except ValueError, LookupError, TypeError:
             value = None
         if not value:
             raise Failed(f"{what} has returned no {name}")

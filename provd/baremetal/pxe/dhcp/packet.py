@@ -17,6 +17,7 @@ from attrs import field, frozen
 
 from provd.domain.errors import BadPacket
 from provd.domain.hosts import Mac
+lazy from provd.baremetal.pxe.dhcp.scapy_layers import BOOTP, DHCP
 
 SMALLEST = 240
 """Bytes of the header with its magic number (RFC 2131 §3)."""
@@ -276,8 +277,6 @@ def _template(
     message_type: MessageType, server: IPv4Address, vendor_class: bytes, vendor: bytes, ipxe: bytes
 ) -> bytes:
     """Build the common part of all DHCP replies of one kind, without the END option."""
-    from provd.baremetal.pxe.dhcp.scapy_layers import BOOTP, DHCP
-
     options: list[tuple[int, bytes]] = [
         (MESSAGE_TYPE, bytes([message_type])),
         (SERVER_ID, server.packed),

@@ -271,6 +271,6 @@ def holder_of(port: int) -> str:
         for connection in psutil.net_connections("udp4"):
             if connection.laddr and connection.laddr.port == port and connection.pid:
                 return f"{psutil.Process(connection.pid).name()} (process {connection.pid})"
-    except (psutil.Error, OSError):
+    except psutil.Error, OSError:
         pass
     return "another program"

@@ -88,7 +88,7 @@ class BootFiles:
         file = self.find(name, base_url=base_url)
         return file.content if file is not None else None
 
-    def at(self, base_url: str) -> "ServedBootFiles":
+    def at(self, base_url: str) -> ServedBootFiles:
         """Return a view of these files for a server whose clients all reach provd at `base_url`."""
         return ServedBootFiles(self, base_url)
 

@@ -44,7 +44,7 @@ class IpxeVersion:
     committed: date | None
 
     @classmethod
-    def parse(cls, text: str) -> "IpxeVersion | None":
+    def parse(cls, text: str) -> IpxeVersion | None:
         """Extract release and commit date from an iPXE version string. Returns None if it has neither."""
         text = re.sub(r"[^ -~]", "?", text.strip())[:80]
         day = _DATE.search(text)
@@ -60,7 +60,7 @@ class IpxeVersion:
         return cls(text, (int(release[1]), int(release[2])) if release else None, committed)
 
     @classmethod
-    def of_user_agent(cls, header: str | None) -> "IpxeVersion | None":
+    def of_user_agent(cls, header: str | None) -> IpxeVersion | None:
         """Parse the version in the User-Agent of an HTTP request.
 
         None if it is not iPXE, or has no version.
@@ -69,7 +69,7 @@ class IpxeVersion:
         return cls.parse(version) if name == "iPXE" else None
 
     @classmethod
-    def of_build(cls, content: bytes) -> "IpxeVersion | None":
+    def of_build(cls, content: bytes) -> IpxeVersion | None:
         """Parse the version in the banner of an iPXE binary.
 
         None for compressed builds, such as all BIOS builds.
@@ -212,7 +212,7 @@ class Loaders:
             return ()
         return (
             f"no iPXE build for {' and '.join(missing)} in {self.directory}. These machines cannot boot "
-            "from the network. Run `provd setup` as root for the Debian package ipxe, or set pxe.loader_dir",
+            "from the network. Run `provd setup` as root, or set pxe.loader_dir",
         )
 
     def _old_build_warnings(self) -> Iterator[str]:

@@ -8,7 +8,6 @@ from collections.abc import Collection, Mapping, Sequence
 from importlib.resources import files
 from math import ceil
 from pathlib import PurePosixPath
-from types import MappingProxyType
 
 from attrs import evolve, field, frozen
 
@@ -80,10 +79,10 @@ def for_container(
     backup: Backup,
     storages: Mapping[str, str],
     *,
-    defined: Mapping[str, StorageDefinition] = MappingProxyType({}),
-    free: Mapping[str, int] = MappingProxyType({}),
-    spare_on: Mapping[str, str] = MappingProxyType({}),
-    enlarged: Mapping[str, int] = MappingProxyType({}),
+    defined: Mapping[str, StorageDefinition] = frozendict(),
+    free: Mapping[str, int] = frozendict(),
+    spare_on: Mapping[str, str] = frozendict(),
+    enlarged: Mapping[str, int] = frozendict(),
 ) -> Recipe:
     """Return the `pct restore` recipe for the keys in `storages`.
 

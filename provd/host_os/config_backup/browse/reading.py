@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterator
 from itertools import chain, islice
-from typing import Generic, TypeVar
 
 import trio
 from attrs import frozen
@@ -15,15 +14,13 @@ from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.host_os.config_backup.storage.tar import Entry, as_tar, buffered, gzipped, is_below
 from provd.store.host_os import config_backup
 
-T = TypeVar("T")
-
 Saved = Archive | ConfigBackup
 
 BATCH = 1000
 
 
 @frozen
-class Threaded(Generic[T]):
+class Threaded[T]:
     """Adapts a blocking iterator to `async for`: it takes each item in a worker thread.
 
     It needs no closing.
@@ -31,7 +28,7 @@ class Threaded(Generic[T]):
 
     _items: Iterator[T]
 
-    def __aiter__(self) -> "Threaded[T]":
+    def __aiter__(self) -> Threaded[T]:
         return self
 
     async def __anext__(self) -> T:
@@ -131,13 +128,13 @@ class SavedFiles:
                 yield path, entry
 
 
-async def _first(items: Iterator[T], path: str) -> T:
+async def _first[T](items: Iterator[T], path: str) -> T:
     """Return the first item, taken in a worker thread. Raises `NotFound` for `path` if there is none."""
     async for item in Threaded(items):
         return item
     raise NotFound(f"/{one_line(path)} is not among the saved files")
 
 
-def _batches(items: Iterator[T]) -> Iterator[list[T]]:
+def _batches[T](items: Iterator[T]) -> Iterator[list[T]]:
     while batch := list(islice(items, BATCH)):
         yield batch

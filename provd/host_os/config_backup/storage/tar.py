@@ -61,7 +61,7 @@ class Entry:
     """The modification time, in seconds since 1970."""
 
     @classmethod
-    def of(cls, text: str) -> "Entry":
+    def of(cls, text: str) -> Entry:
         """Return a regular file with this text and the default attributes."""
         return cls(encode(text))
 
@@ -92,7 +92,7 @@ class Entry:
     def text(self) -> str:
         return self.content.decode(errors="surrogateescape")
 
-    def matches(self, other: "Entry | None") -> bool:
+    def matches(self, other: Entry | None) -> bool:
         """Whether `other` has this entry's content, link target, mode, ACL, capabilities and owner.
 
         Only the target counts for a link. Owners are compared by name if both have one, and otherwise by ID,

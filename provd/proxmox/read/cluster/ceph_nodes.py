@@ -5,7 +5,6 @@ about the rest of the cluster (pve-manager 9.2, check_ceph_inited).
 """
 
 from collections.abc import Iterator, Mapping
-from types import MappingProxyType
 from urllib.parse import quote
 
 import trio
@@ -25,7 +24,7 @@ class CephNodes:
     """The nodes that are known to run Ceph services, and those that could not be checked."""
 
     names: frozenset[str] = frozenset()
-    unread: Mapping[str, str] = MappingProxyType({})
+    unread: Mapping[str, str] = frozendict()
     """The nodes that may run Ceph too, each with the reason why provd could not ask it."""
 
 

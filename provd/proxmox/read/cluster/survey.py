@@ -7,7 +7,7 @@ older release, or an offline node. It is then None, and `unseen` has the reason.
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from contextlib import suppress
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import quote
 
 import trio
@@ -33,8 +33,6 @@ from provd.proxmox.read.cache import SharedAnswers
 from provd.proxmox.read.cluster import survey_parse
 from provd.proxmox.read.cluster.ceph_nodes import CephNodes, find_ceph_nodes
 from provd.system import clock
-
-T = TypeVar("T")
 
 AT_ONCE = 3
 """Parallel requests to one node. Its API has three workers, which also serve others."""
@@ -161,7 +159,7 @@ class SurveyReader:
     """The first failure of each field."""
     limit: trio.CapacityLimiter = Factory(lambda: trio.CapacityLimiter(AT_ONCE))
 
-    async def field(self, name: str, work: Callable[[], Awaitable[T]]) -> T | None:
+    async def field[T](self, name: str, work: Callable[[], Awaitable[T]]) -> T | None:
         """Return the result of `work`.
 
         If it raises `ClusterFailed`, record that for the field and return None.

@@ -7,7 +7,6 @@ Proxmox installer 9.2.
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from typing import TypeVar
 
 from attrs import evolve
 
@@ -20,8 +19,6 @@ from provd.domain.provisioning.install_plan import RAIDS, parse_domain, parse_ti
 from provd.domain.provisioning.layout import Layout
 from provd.domain.text import wording
 from provd.domain.text.input_parser import InputErrors, new_parser, parse
-
-T = TypeVar("T")
 
 PARSER = new_parser(strict=False)
 GIB = 1 << 30
@@ -228,7 +225,7 @@ def _with_raid(layout: Layout, raid: str | None) -> Layout:
     return evolve(layout, raid=raid)
 
 
-def _options(kind: type[T], wanted: Mapping[str, object], layout: Layout) -> tuple[T, Layout]:
+def _options[T](kind: type[T], wanted: Mapping[str, object], layout: Layout) -> tuple[T, Layout]:
     """Build `kind` from those of the wanted options that the installer accepts.
 
     Also returns the layout, with a difference noted for each of the others.

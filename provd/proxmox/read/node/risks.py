@@ -3,7 +3,6 @@
 import re
 from collections import defaultdict
 from collections.abc import Mapping
-from types import MappingProxyType
 
 from attrs import frozen
 
@@ -64,7 +63,7 @@ class Risks:
     """
 
     guests: frozenset[int] = frozenset()
-    keys: Mapping[str, str] = MappingProxyType({})
+    keys: Mapping[str, str] = frozendict()
     """Key files on the system disk, by the encrypted volume that needs them."""
     ceph_services: frozenset[str] = frozenset()
     """The kinds of its Ceph services: `osd`, `mon`, `mgr` and `mds`."""

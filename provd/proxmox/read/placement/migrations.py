@@ -8,7 +8,6 @@ import json
 import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from types import MappingProxyType
 from typing import Any
 
 from attrs import evolve, frozen
@@ -93,7 +92,7 @@ class LocalDiskRow:
     cdrom: bool = False
     is_cloudinit: bool = False
     is_vmstate: bool = False
-    referenced_in_snapshot: Mapping[str, bool] = MappingProxyType({})
+    referenced_in_snapshot: Mapping[str, bool] = frozendict()
     size: int = 0
 
 
@@ -161,7 +160,7 @@ def _without_unused_paths(move: Migration, home: Capacity | NoAnswer | None) -> 
 
 
 def parse_migrations(
-    answers: Answers, guests: Sequence[Guest] = (), configs: Mapping[int, GuestConfig] = MappingProxyType({})
+    answers: Answers, guests: Sequence[Guest] = (), configs: Mapping[int, GuestConfig] = frozendict()
 ) -> Migrations:
     """Work out how each guest can move, the free storage space, and the HA rules. Raises `ClusterFailed`.
 

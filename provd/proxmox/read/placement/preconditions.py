@@ -7,7 +7,6 @@ saves a start of Perl. All else is read anew, and Proxmox VE checks the same aga
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TypeVar
 
 import trio
 from attrs import Factory, evolve, frozen
@@ -18,8 +17,6 @@ from provd.proxmox.api.client import HA_STATUS
 from provd.proxmox.read.guests import Run, StoredGuest, read_guests
 from provd.proxmox.read.paths import Answers, ApiReader, read_paths
 from provd.proxmox.read.placement.affinity import StatusRow
-
-T = TypeVar("T")
 
 REUSE_SECONDS = 600.0
 
@@ -79,7 +76,7 @@ def reusing_preconditions(ahead: Sequence[Guest] = ()) -> Iterator[KnownPrecondi
         _KNOWN.reset(token)
 
 
-async def afresh_if_refused(plan: Callable[[], Awaitable[T]]) -> T:
+async def afresh_if_refused[T](plan: Callable[[], Awaitable[T]]) -> T:
     """Return the result of `plan`. If it raises `ClusterFailed`, it runs again without the kept replies."""
     known = _KNOWN.get()
     may_reuse = known is not None and known.has_replies

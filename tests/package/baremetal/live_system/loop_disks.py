@@ -14,21 +14,17 @@ from typing import Any
 import pytest
 from attrs import define, field
 
-from provd.baremetal.live_system.system import BUSYBOX, find_program, libraries, scripts
+from provd.baremetal.live_system.system import scripts
+from support.debian_packages import live_programs
 from support.timeouts import TIMEOUT
 
 MIB = 1 << 20
 SIZE = 9 * MIB + 4096
 """No multiple of a sample or of 1 MiB."""
 
-_busybox = find_program(BUSYBOX)
 pytestmark = pytest.mark.skipif(
-    os.geteuid() != 0
-    or shutil.which("losetup") is None
-    or _busybox is None
-    or bool(libraries(_busybox))
-    or not Path("/dev/loop-control").exists(),
-    reason="needs root, busybox-static and loop devices",
+    os.geteuid() != 0 or shutil.which("losetup") is None or not Path("/dev/loop-control").exists(),
+    reason="needs root and loop devices",
 )
 
 
@@ -59,9 +55,9 @@ class Machine:
             (self.root / name).mkdir(parents=True)
         for name in ("sys/class/dmi/id", "sys/block"):
             (self.root / name).mkdir(parents=True)
-        assert _busybox is not None
-        shutil.copy(_busybox, self.root / "bin/busybox")
-        subprocess.run([_busybox, "--install", "-s", self.root / "bin"], check=True)
+        busybox = live_programs() / "bin/busybox"
+        shutil.copy(busybox, self.root / "bin/busybox")
+        subprocess.run([busybox, "--install", "-s", self.root / "bin"], check=True)
         for link in (self.root / "bin").iterdir():
             if link.is_symlink():
                 link.unlink()

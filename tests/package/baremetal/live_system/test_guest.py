@@ -30,11 +30,12 @@ from provd.baremetal.images.live_file import live_file, with_dhcp_timeout, with_
 from provd.baremetal.installer.log import parse_log
 from provd.baremetal.installer.reports import parse_live_info
 from provd.baremetal.live_system.settings import settings_archive
-from provd.baremetal.live_system.system import build_system, find_program
+from provd.baremetal.live_system.system import build_system
+from support.debian_packages import live_programs
+from support.tiers import needs
 from support.timeouts import TIMEOUT
 
-PROGRAMS = ("qemu-system-x86_64", "busybox", "xorriso", "memtester", "smartctl")
-pytestmark = pytest.mark.skipif(None in map(find_program, PROGRAMS), reason=f"needs {', '.join(PROGRAMS)}")
+pytestmark = needs("qemu-system-x86_64", "xorriso")
 
 MAC = "52:54:00:12:34:56"
 INSTALLER = b"""\
@@ -92,7 +93,7 @@ def image(tmp_path_factory: pytest.TempPathFactory) -> Path:
     except CannotFetch as exc:
         pytest.skip(str(exc))
     ImageFiles(directory).prepare(directory / "stand-in.iso", directory, None, lambda done, total: None)
-    busybox = Path(shutil.which("busybox") or "").read_bytes()
+    busybox = (live_programs() / "bin/busybox").read_bytes()
     entries = [cpio.directory("bin"), cpio.file("bin/busybox", busybox, 0o755)]
     initrd = cpio.archive([*entries, cpio.file("init", INSTALLER, 0o755)])
     (directory / INITRD).write_bytes(gzip.compress(initrd))
@@ -114,7 +115,7 @@ async def run(image: Path, scratch: Path, web: Web, variables: Mapping[str, obje
     """Start a machine with the live system, and return its console when it is off or restarts."""
     common = {"mac": MAC, "url": f"http://10.0.2.2:{web.port}/report", "token": "secret"}
     settings = settings_archive(common | variables, {"placeholder": PLACEHOLDER})
-    file = live_file(image, build_system(), settings)
+    file = live_file(image, build_system(live_programs()), settings)
     return await boot(image, scratch, file, *devices)
 
 
@@ -261,7 +262,7 @@ async def test_the_relay_outlives_the_initrd_and_sigterm(image: Path, tmp_path: 
     initrd = CompositeFile((original, gzip.compress(cpio.archive(scripts))), "")
     async with web_server() as web:
         settings = settings_archive({"url": f"http://10.0.2.2:{web.port}", "token": "secret"}, {})
-        console = await boot(image, tmp_path, with_relay(initrd, build_system(), settings))
+        console = await boot(image, tmp_path, with_relay(initrd, build_system(live_programs()), settings))
     print(console)
     assert "dhclient.conf: timeout 10;|timeout 120;|retry 10;|" in console
     reports = {path: text for path, _, text in web.reports}
@@ -295,7 +296,7 @@ while :; do sleep 60; done
 async def test_a_rehearsal_protects_the_disks_and_reboots_from_the_installer(image, tmp_path):
     own = shutil.copytree(image, tmp_path / "image", copy_function=os.symlink)
     (own / INITRD).unlink()
-    busybox = Path(shutil.which("busybox")).read_bytes()
+    busybox = (live_programs() / "bin/busybox").read_bytes()
     entries = [cpio.directory("bin"), cpio.file("bin/busybox", busybox, 0o755)]
     (own / INITRD).write_bytes(
         gzip.compress(cpio.archive([*entries, cpio.file("init", WRITING_INSTALLER, 0o755)]))

@@ -9,11 +9,11 @@ import pytest
 from package.baremetal.live_system.loop_disks import SIZE, Machine
 from package.baremetal.live_system.loop_disks import pytestmark as pytestmark
 from provd.baremetal.installer.reports import parse_live_info
-from provd.baremetal.live_system.system import find_program, libraries
 from provd.domain.baremetal.hardware import BootedHardware
 from provd.domain.disks.contents import CEPH, DATA_FILES, GUEST_VOLUMES, LUKS, LVM, MORE_VOLUMES, Content
 from provd.domain.disks.pool_member import PoolMember
 from provd.domain.hosts import Mac
+from support.debian_packages import live_programs
 from support.timeouts import TIMEOUT
 from support.zfs_label import vdev, zfs_label
 
@@ -22,11 +22,10 @@ from support.zfs_label import vdev, zfs_label
 def machine(tmp_path):
     with ExitStack() as stack:
         machine = Machine(tmp_path, stack)
-        blkid = find_program("blkid")
-        shutil.copy(blkid, machine.root / "bin/blkid")
-        for library in libraries(blkid):
-            (copy := machine.root / library.relative_to("/")).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(library, copy)
+        (machine.root / "bin/blkid").unlink(missing_ok=True)
+        shutil.copy(live_programs() / "bin/blkid", machine.root / "bin")
+        for name in ("lib", "lib64"):
+            shutil.copytree(live_programs() / name, machine.root / name)
         yield machine
 
 
@@ -35,7 +34,7 @@ def describe(machine, sleep=":"):
         sleep() {{ {sleep}; }}; load_drivers() {{ :; }}
         . /inspect.sh; wait_for_disks; describe_machine
     """
-    command = [find_program("chroot"), machine.root, "/bin/sh", "-c", script]
+    command = [shutil.which("chroot"), machine.root, "/bin/sh", "-c", script]
     output = subprocess.check_output(command, env={"PATH": "/bin"}, timeout=TIMEOUT)
     return parse_live_info(output)
 
@@ -52,7 +51,7 @@ def add(machine, name, start=b"", end=b""):
 
 def test_only_a_disk_that_was_read_and_has_nothing_is_blank(machine):
     add(machine, "sda")
-    subprocess.run([find_program("mke2fs"), "-text4", "-qFL", 'my "photos"', add(machine, "sdb")], check=True)
+    subprocess.run([shutil.which("mke2fs"), "-text4", "-qFL", 'my "photos"', add(machine, "sdb")], check=True)
     add(machine, "sdc", b"LUKS\xba\xbe\0\1")
     add(machine, "sdd", end=b"metadata of a controller")
     add(machine, "sde")
@@ -129,7 +128,7 @@ def test_reports_the_partitions_by_which_provd_knows_a_system(machine):
 
 def test_tells_a_file_system_with_data_from_that_of_a_system(machine):
     for name, directory in (("sda", "/"), ("sdb", "/mnt/pve/backup"), ("sdc", "/boot")):
-        subprocess.run([find_program("mke2fs"), "-text4", "-qFM", directory, add(machine, name)], check=True)
+        subprocess.run([shutil.which("mke2fs"), "-text4", "-qFM", directory, add(machine, name)], check=True)
     plain = Content("ext4")
     assert list(inspect(machine).values()) == [
         (plain,),
@@ -168,7 +167,7 @@ def test_loads_the_driver_of_a_device_without_the_file_modalias(machine):
     (machine.root / "sys/devices/mmc0:0001").mkdir(parents=True)
     (machine.root / "sys/devices/mmc0:0001/uevent").write_text("MMC_TYPE=MMC\nMODALIAS=mmc:block\n")
     script = ". /functions.sh; xargs() { cat; }; load_drivers"
-    command = [find_program("chroot"), machine.root, "/bin/sh", "-c", script]
+    command = [shutil.which("chroot"), machine.root, "/bin/sh", "-c", script]
     assert b"mmc:block" in subprocess.check_output(command, env={"PATH": "/bin"}, timeout=TIMEOUT).split()
 
 

@@ -8,7 +8,7 @@ from ipaddress import IPv4Address
 import pytest
 import trio
 
-from provd.baremetal.pxe.udp import IP_PKTINFO, open_udp, receive, send
+from provd.baremetal.pxe.udp import open_udp, receive, send
 
 
 @pytest.fixture
@@ -81,7 +81,7 @@ async def test_replies_have_no_df_bit_and_network_control_priority() -> None:
     with await open_udp("127.0.0.1", 0) as sock:
         assert sock.getsockopt(socket.IPPROTO_IP, 10) == 0, "IP_MTU_DISCOVER is not IP_PMTUDISC_DONT"
         assert sock.getsockopt(socket.IPPROTO_IP, socket.IP_TOS) == 0xC0
-        assert sock.getsockopt(socket.IPPROTO_IP, IP_PKTINFO) == 1
+        assert sock.getsockopt(socket.IPPROTO_IP, socket.IP_PKTINFO) == 1
 
 
 async def test_shares_a_port_only_if_both_sockets_allow_it() -> None:

@@ -1,6 +1,5 @@
 """A daemon with the lab's image, and the requests of a machine that boots from it."""
 
-import os
 import re
 from collections.abc import AsyncIterator
 from pathlib import Path
@@ -31,14 +30,14 @@ ORIGINAL = {"boot_mode": BootChoice.ORIGINAL, "disks": ("SYSTEM123",)}
 
 
 @pytest.fixture
-async def parts(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Parts]:
+async def parts(tmp_path: Path) -> AsyncIterator[Parts]:
     """With an image `lab` that has the live system, and without a cluster."""
     write_programs(tmp_path / "programs")
-    monkeypatch.setenv("PATH", str(tmp_path / "programs"), prepend=os.pathsep)
+    environ = {"PROVD_LIVE_PROGRAMS": str(tmp_path / "programs")}
     write_installer_iso(tmp_path / "lab.iso")
     config = example_config(tmp_path, server_types=SERVER_TYPES)
     proxmox = evolve(config.proxmox, installer_url="", existing_node=None)
-    async with open_parts(evolve(config, proxmox=proxmox), {}) as parts:
+    async with open_parts(evolve(config, proxmox=proxmox), environ) as parts:
         await parts.baremetal.image_jobs.library.import_iso(tmp_path / "lab.iso", by="a test", name="lab")
         yield parts
 
@@ -62,7 +61,7 @@ class Boot:
     operation: Operation
 
     @classmethod
-    async def of_rebuild(cls, parts: Parts, host: Host) -> "Boot":
+    async def of_rebuild(cls, parts: Parts, host: Host) -> Boot:
         starter = parts.provisioning.rebuild_starter
         return cls(parts, await starter.start(host.id, RebuildRequest(force=host.hostname), "a test"))
 

@@ -21,7 +21,7 @@ from deploy.lab.machine.reports import install_report, system_information
 from package.provisioning.callbacks.installer_calls import MAC, SERVER_TYPES, posted, start_rebuild
 from package.provisioning.callbacks.installer_calls import parts as parts
 from provd.baremetal.images.drivers import DRIVERS
-from provd.baremetal.live_system.system import LiveSystem
+from provd.baremetal.live_system.system import build_system
 from provd.config.provisioning import Unknown
 from provd.domain.activity import Activity, Event
 from provd.domain.baremetal.hardware import Disk, Link
@@ -932,10 +932,8 @@ async def test_a_hardware_test_that_provd_cannot_offer(world: Parts) -> None:
     host = await world.provisioning.registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
     with pytest.raises(Invalid, match="between 0 and 1440"):
         await world.provisioning.rebuild_starter.check(host.id, RebuildRequest(test_minutes=-1))
-    world.baremetal.installer_access.live_system = LiveSystem(
-        b"archive", tools={"provd/bin/smartctl": Path("/bin/true")}
-    )
-    with pytest.raises(Conflict, match="memtester missing"):
+    world.baremetal.installer_access.live_system = build_system(Path("/missing"))
+    with pytest.raises(Conflict, match="run `provd setup`"):
         await world.provisioning.rebuild_starter.check(host.id, RebuildRequest(test_minutes=10))
 
 

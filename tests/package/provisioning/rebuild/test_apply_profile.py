@@ -41,7 +41,7 @@ class ClusterNode:
         return [HaService(sid=service, node=node, state="started") for service in self.services]
 
     @asynccontextmanager
-    async def open_node(self, name: str) -> AsyncIterator["ClusterNode"]:
+    async def open_node(self, name: str) -> AsyncIterator[ClusterNode]:
         if not self.answers:
             raise SshFailed("no route to host")
         yield self

@@ -10,9 +10,9 @@ import trio
 import trio.testing
 from attrs import evolve
 
+from deploy.lab.installer_image import write_programs
 from package.baremetal.images.iso_maker import make_iso
 from provd.baremetal.images.drivers import DRIVERS
-from provd.baremetal.live_system.system import build_system
 from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.domain.activity import Event
 from provd.domain.baremetal.hardware import Disk, Hardware
@@ -33,8 +33,6 @@ from provd.wiring import open_parts
 from support.example_config import example_config
 from support.timeouts import TIMEOUT
 
-pytestmark = pytest.mark.skipif(bool(build_system().problem), reason="needs busybox-static")
-
 MAC = Mac("02:00:00:00:00:01")
 SERVER_TYPES = """
 server_types:
@@ -51,7 +49,9 @@ ONE_DISK = {"/dev/sda": "WX1"}
 async def parts(tmp_path: Path) -> AsyncIterator[Parts]:
     """With an image that can start the live system."""
     config = example_config(tmp_path, server_types=SERVER_TYPES)
-    async with open_parts(evolve(config, proxmox=evolve(config.proxmox, installer_url="")), {}) as parts:
+    write_programs(tmp_path / "programs")
+    environ = {"PROVD_LIVE_PROGRAMS": str(tmp_path / "programs")}
+    async with open_parts(evolve(config, proxmox=evolve(config.proxmox, installer_url="")), environ) as parts:
         library = parts.baremetal.image_jobs.library
         image = await library.import_iso(make_iso(tmp_path / "pve.iso"), by="a test")
         (library.files.of(image.name) / DRIVERS).write_bytes(b"drivers")

@@ -444,7 +444,7 @@ def test_a_file_that_was_just_read_is_in_the_page_cache() -> None:
         try:
             os.preadv(file.fileno(), [bytearray(1)], 0, os.RWF_NOWAIT)
             can_tell = True
-        except (OSError, AttributeError):  # on an overlay file system, or with a portable Python
+        except OSError, AttributeError:  # on an overlay file system, or with a portable Python
             can_tell = False
         assert in_page_cache(file.fileno(), 0, size) == can_tell
 

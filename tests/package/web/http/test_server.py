@@ -48,14 +48,14 @@ class Endless(ResponseBody):
         self.ended = ended
         self.said = False
 
-    async def __aenter__(self) -> "Endless":
+    async def __aenter__(self) -> Endless:
         return self
 
     async def __aexit__(self, *_: object) -> None:
         if self.ended is not None:
             self.ended.set()
 
-    def __aiter__(self) -> "Endless":
+    def __aiter__(self) -> Endless:
         return self
 
     async def __anext__(self) -> bytes:

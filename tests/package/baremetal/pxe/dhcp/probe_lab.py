@@ -123,7 +123,7 @@ def open_lan(folder: Path) -> Iterator[Lan]:
         yield Lan(stack, folder)
 
 
-def end(program: "subprocess.Popen[bytes]") -> None:
+def end(program: subprocess.Popen[bytes]) -> None:
     program.terminate()
     try:
         program.wait(TIMEOUT)

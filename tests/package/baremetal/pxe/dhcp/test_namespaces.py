@@ -37,7 +37,7 @@ class Lan:
     directory: Path
 
     @contextmanager
-    def firmware(self, interface: str = "eth0", address: str = "0.0.0.0") -> Iterator["Firmware"]:
+    def firmware(self, interface: str = "eth0", address: str = "0.0.0.0") -> Iterator[Firmware]:
         with self.client.udp(interface=interface, address=address, port=68) as sock:
             yield Firmware(trio.socket.from_stdlib_socket(sock))
 

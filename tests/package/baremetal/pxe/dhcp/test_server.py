@@ -422,7 +422,7 @@ def test_an_exclusively_used_port_67_needs_cap_net_raw() -> None:
     without = ["setpriv", "--bounding-set=-net_raw", "--inh-caps=-net_raw"]
     try:
         subprocess.run([*without, "true"], check=True, capture_output=True)
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         without = []  # No root, so there is no such capability to give up.
     port = free_port()
     said = subprocess.run(

@@ -135,7 +135,7 @@ class Client:
         """Who answered last."""
         self._sock = trio.socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 
-    async def __aenter__(self) -> "Client":
+    async def __aenter__(self) -> Client:
         await self._sock.bind((self.host, 0))
         return self
 
