@@ -143,7 +143,7 @@ def needed_libraries(program: Path) -> Iterator[str]:
             if isinstance(segment, InterpSegment):
                 yield segment.get_interp_name().lstrip("/")
             elif isinstance(segment, DynamicSegment):
-                names = (tag.needed for tag in segment.iter_tags("DT_NEEDED"))
+                names = (tag.needed for tag in segment.iter_tags("DT_NEEDED"))  # type: ignore[attr-defined]
                 yield from (f"lib/{name}" for name in names if not name.startswith("ld-linux"))
 
 

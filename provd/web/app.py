@@ -4,6 +4,7 @@ from functools import partial
 from http import HTTPStatus
 from typing import Annotated
 
+import trio
 from quart import Response, g, request
 from quart_trio import QuartTrio
 from werkzeug.exceptions import HTTPException
@@ -228,7 +229,8 @@ def create_app(parts: Parts) -> QuartTrio:
         Response, Media("text/plain"), Media("application/openmetrics-text")
     ]:
         """Show metrics for Prometheus."""
-        body, content_type = exposition(parts, request.headers.get("Accept", ""))
+        write = await trio.to_thread.run_sync(lambda: exposition)  # The first use imports it.
+        body, content_type = write(parts, request.headers.get("Accept", ""))
         return Response(body, content_type=content_type)
 
     return app

@@ -8,8 +8,8 @@ from pathlib import Path
 from deploy.lab.homelab import free_port, prepare
 from support.notifying import started
 
-HEAVY = ("apprise", "paramiko", "prometheus_client", "scapy")
-"""Import these inside the functions that use them."""
+HEAVY = ("apprise", "paramiko", "prometheus_client", "rich", "scapy")
+"""Import these with `lazy`."""
 
 
 async def test_loads_large_packages_only_when_they_are_used(tmp_path: Path) -> None:

@@ -8,6 +8,7 @@ from attrs import frozen
 
 from provd.baremetal.power.confirmation import wait_for_state
 from provd.baremetal.power.driver import Driver
+from provd.baremetal.power.open_driver import open_driver
 from provd.baremetal.power.passwords import PowerPasswords
 from provd.baremetal.power.pinned_client import origin_of
 from provd.baremetal.power.wake_on_lan import Lan, WakeOnLanDriver
@@ -29,7 +30,6 @@ from provd.domain.lifecycle import State
 from provd.store import hosts
 from provd.store.baremetal import power, wipes
 from provd.store.host_changes import AppState
-lazy from provd.baremetal.power.open_driver import open_driver  # few hosts have one
 
 POWER_SECONDS = 8.0
 """Time limit for the power driver of the host."""

@@ -38,6 +38,10 @@ from provd.system.ssh.ssh_session import (
 )
 from provd.system.threads import run_abandonable
 
+# attrs evaluates the annotations of fields, which would import paramiko at provd's start.
+type Transport = paramiko.Transport
+type Channel = paramiko.Channel
+
 WINDOW = 16 * OUTPUT_LIMIT
 """Receive window of a channel. paramiko extends it after a tenth is used, which `OUTPUT_LIMIT` prevents."""
 
@@ -96,8 +100,8 @@ class ParamikoSession(Session):
 
     peer: str
     sock: socket.socket
-    transport: paramiko.Transport
-    starting: paramiko.Channel | None = None
+    transport: Transport
+    starting: Channel | None = None
     """The channel of the last started command."""
 
     async def run(self, command: str, stdin: bytes = b"") -> Completed:
@@ -305,7 +309,7 @@ class ChannelOutput:
     """The `OutputStream` of a channel."""
 
     _session: ParamikoSession
-    _channel: paramiko.Channel
+    _channel: Channel
     _stdin: memoryview | None
     _stderr: bytearray = field(factory=bytearray)
     _preamble: bytes | None = b""

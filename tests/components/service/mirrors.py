@@ -97,7 +97,7 @@ def python_mirror() -> Path:
     def build(new: Path) -> None:
         with TemporaryDirectory() as directory:
             copy = Path(directory, "python")
-            unneeded = shutil.ignore_patterns("__pycache__", "include", "share")
+            unneeded = shutil.ignore_patterns("__pycache__", "include", "share", "openssl.cnf")
             shutil.copytree(sys.base_prefix, copy, symlinks=True, ignore=unneeded)
             shutil.copyfile(hook, copy / f"lib/python{PYTHON}/sitecustomize.py")
             run("tar", "-C", directory, "-cf", f"{new}/python.tar", "python")

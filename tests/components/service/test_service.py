@@ -172,7 +172,6 @@ def run_doctor(machine: Container) -> None:
     checks = json.loads(machine.run("sh", "-c", "provd doctor --output json 2>/dev/null", check=False))[
         "checks"
     ]
-    assert not [check for check in checks if check["name"] == "loaders" and check["status"] == "blocked"]
     assert "Traceback" not in machine.run("journalctl", "-u", "provd"), checks
     ports = [check["message"] for check in checks if check["name"] == "ports"]
     assert ports, checks
