@@ -5,7 +5,7 @@ from contextlib import suppress
 from datetime import UTC, datetime, timedelta, tzinfo
 from zoneinfo import TZPATH, ZoneInfo, ZoneInfoNotFoundError, reset_tzpath
 
-lazy from tzlocal import get_localzone_name
+from tzlocal import get_localzone_name
 
 from provd.domain.provisioning.timezones import TIMEZONES
 
