@@ -12,11 +12,11 @@ find_python() {
         [ -z "$candidate" ] || [ "$candidate" != "${PYTHON:-}" ] ||
             say "PYTHON=$PYTHON is no Python $python_version that provd can use here"
     done
-    fetch_python "$1" "$(uname -m)" || true # An earlier release may be there.
-    real_python "$1/bin/python$python_version" >/dev/null ||
-        fail "could not fetch Python $python_version, and nothing was changed. Check the connection to PyPI and" \
-            "releases.astral.sh, or set UV_PYTHON_INSTALL_MIRROR. Or install Python $python_version in /usr/local," \
-            "and set PYTHON to its path"
+    fetch_python "$1" "$(uname -m)" || { [ ! -d "$1" ] || say "Warning: Python was not updated, because of the error above"; }
+    "$1/bin/python$python_version" -I -c '' 2>/dev/null ||
+        fail "could not get a Python $python_version that runs here, and nothing was changed. Correct the error" \
+            "above. If a download has failed, check the connection, or set UV_PYTHON_INSTALL_MIRROR. Or install" \
+            "Python $python_version in /usr/local, and set PYTHON to its path"
     echo "$1/bin/python$python_version"
 }
 
@@ -27,11 +27,11 @@ assert "%d.%d" % sys.version_info[:2] == sys.argv[1]
 print(os.path.realpath(sys._base_executable))' "$python_version" 2>/dev/null
 }
 
-# fetch_python DIRECTORY PROCESSOR : put the newest release that uv knows into DIRECTORY, unless it is there.
+# fetch_python DIRECTORY PROCESSOR : put the newest release that uv knows into DIRECTORY, unless it has one as new.
 # After a failure, DIRECTORY is as it was.
 fetch_python() (
     stamp="Python $python_version for $2, by uv $(uv_version)"
-    [ "$(cat "$1/.fetched" 2>/dev/null)" != "$stamp" ] || exit 0
+    [ ! -e "$1/bin/python$python_version" ] || ! echo "$stamp" | cat - "$1/.fetched" | sort -CV || exit 0
     say "fetching $stamp"
     work=$(mktemp -d "$1.XXXXXX") || exit
     trap 'rm -rf "$work"' EXIT

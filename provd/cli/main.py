@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
-from provd.system.installation import trust_system_authorities
+from provd.system.http.authorities import use_debian_authorities
 lazy from provd.cli.commands import run
 lazy from provd.cli.serve import serve
 
@@ -14,7 +14,7 @@ lazy from provd.cli.serve import serve
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command line, by default that of `sys.argv`, and return the exit code."""
     words = list(sys.argv[1:] if arguments is None else arguments)
-    trust_system_authorities()
+    use_debian_authorities()
     if words[:1] == ["serve"]:
         # The daemon does not need the modules of the other commands, which would take memory.
         with _loading_modules():

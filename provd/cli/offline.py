@@ -44,6 +44,7 @@ from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, open_store
 from provd.store.host_changes import AppState, Change
 from provd.store.restore import KEPT, restore
+from provd.system.small_files import exists
 from provd.web.admin.running import read_configured_files
 from provd.web.baremetal.images import image_view
 from provd.web.fault_report.offline import write_offline
@@ -66,7 +67,7 @@ def owner_of(directory: Path) -> pwd.struct_passwd | None:
 
     Raises `Refused` if the owner has no account.
     """
-    if os.geteuid() != 0 or not directory.exists() or (uid := directory.stat().st_uid) == 0:
+    if os.geteuid() != 0 or not exists(directory) or (uid := directory.stat().st_uid) == 0:
         return None
     try:
         return pwd.getpwuid(uid)
@@ -110,7 +111,7 @@ def check_config(file: Path | None) -> tuple[str, list[Check]]:
     Raises `ConfigError` with all mistakes.
     """
     config = load_settings(file, os.environ)
-    has_file = config.source.exists()
+    has_file = exists(config.source)
     with as_owner(config.paths.state_dir):
         if has_file and not os.access(config.source, os.R_OK, effective_ids=True):
             raise ConfigError(f"provd's user cannot read {config.source}")
@@ -229,7 +230,7 @@ def unset_settings(file: Path | None, keys: Sequence[str]) -> None:
             message = f"the command line changed the settings: {', '.join(removed)}"
             change.note(NewActivity(event=Event.SETTINGS_CHANGED, message=message))
 
-    if not config.paths.database.exists():
+    if not exists(config.paths.database):
         raise NotFound(f"there is no database {config.paths.database} yet")
     with open_state(config) as store:
         trio.run(partial(AppState(store, ChangeSignal()).change, remove, deletes_secrets=True))
@@ -238,7 +239,7 @@ def unset_settings(file: Path | None, keys: Sequence[str]) -> None:
 def save_backup(file: Path | None, target: IO[bytes]) -> None:
     """Write a consistent copy of the database to `target`, while the daemon is stopped."""
     config = load_settings(file, os.environ)
-    if not config.paths.database.exists():
+    if not exists(config.paths.database):
         raise NotFound(f"there is no database {config.paths.database} yet")
     copy = config.paths.state_dir / "provd.copy.db"
     with open_state(config) as store:
@@ -271,7 +272,7 @@ def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[s
         sources = {
             suffix: stack.enter_context(path.open("rb"))
             for suffix in ("", "-wal")
-            if (path := backup.with_name(f"{backup.name}{suffix}")).exists()
+            if exists(path := backup.with_name(f"{backup.name}{suffix}"))
         }
         if backup == Path("-"):
             backup = Path("stdin")
@@ -284,6 +285,6 @@ def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[s
         for suffix, source in sources.items():
             with (directory / f"{backup.name}{suffix}").open("wb") as target:
                 copyfileobj(source, target)
-        kept = state_dir / KEPT if config.paths.database.exists() else None
+        kept = state_dir / KEPT if exists(config.paths.database) else None
         paused = restore(directory / backup.name, config.paths.database, original=backup)
     return kept, [f"{operation.noun} {operation.id} of {operation.hostname}" for operation in paused]

@@ -52,7 +52,7 @@ from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
 from provd.domain.text.input_parser import NOT_A_KEY
 from provd.domain.text.printable import printable
 from provd.domain.text.secrets import Secret
-from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, error_reason, read_file
+from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, error_reason, exists, read_file
 
 DEFAULT_CONFIG = Path("/etc/provd/provisioning.yaml")
 
@@ -488,7 +488,7 @@ def describe(config: Config) -> str:
     sections["notify"] = {
         name: attrs.asdict(target, value_serializer=show_value) for name, target in config.notify.items()
     }
-    origin = config.source if config.source.exists() else f"There is no {config.source}"
+    origin = config.source if exists(config.source) else f"There is no {config.source}"
     return f"# {origin}\n" + yaml.safe_dump(sections, sort_keys=False, allow_unicode=True, width=110)
 
 

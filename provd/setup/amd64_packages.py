@@ -69,8 +69,10 @@ def unpack(target: Path) -> None:
             shutil.copy(source, new / name)
     if target.exists() and succeeds("diff", "--recursive", "--brief", target, new):
         shutil.rmtree(new)  # A host may be downloading the old files.
-    else:
-        shutil.rmtree(target, ignore_errors=True)
+        return
+    with TemporaryDirectory(dir=target.parent) as old:
+        if target.exists():
+            target.rename(old)
         new.rename(target)
 
 

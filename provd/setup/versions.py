@@ -4,7 +4,6 @@
 /opt/provd/current leads to the active one. A running provd keeps the files that it was started with.
 """
 
-import re
 import shutil
 import stat
 import sys
@@ -150,8 +149,7 @@ class Versions:
 def can_service_read(directory: Path) -> bool:
     """Whether the service may enter a directory, its unit does not hide it, and no update deletes it."""
     is_open = all(path.stat().st_mode & stat.S_IXOTH for path in (directory, *directory.parents))
-    is_version = re.match(rf"{HOME}/\d+/", str(directory))
-    return is_open and not is_version and not any(map(directory.is_relative_to, HIDDEN))
+    return is_open and not any(map(directory.is_relative_to, (HOME, *HIDDEN)))
 
 
 def write(path: Path, text: str, *, mode: int = 0o644) -> None:

@@ -29,6 +29,7 @@ from provd.store.backup import back_up
 from provd.store.change_signal import ChangeSignal
 from provd.store.read_transaction import begin_until_checkpoint
 from provd.system import clock
+from provd.system.small_files import exists
 
 Db = sqlite3.Connection
 Migration = str | Callable[[Db, int], None]
@@ -173,11 +174,11 @@ class Store:
     @property
     def was_replaced(self) -> bool:
         """Whether `path` is another file than the open one, whose changes will be lost."""
-        return self.path.exists() and self.path.stat().st_ino != self._inode
+        return exists(self.path) and self.path.stat().st_ino != self._inode
 
     async def undelete(self) -> None:
         """If the file was deleted, write it again. SQLite still has the old one open, with all its data."""
-        if self.path.exists():
+        if exists(self.path):
             return
 
         def write_again() -> tuple[Db, Db]:

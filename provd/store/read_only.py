@@ -7,6 +7,7 @@ from pathlib import Path
 
 from provd.domain.errors import StoreError
 from provd.store.database import BUSY_MILLISECONDS, Db, migrate, migrations, schema_version
+from provd.system.small_files import exists
 
 SQLITE_VERSION = sqlite3.sqlite_version
 
@@ -16,7 +17,7 @@ def open_read_only(path: Path) -> Iterator[Db]:
     """Yield a read-only connection on which all queries see the same state. Raises `StoreError`."""
     try:
         path.stat()  # SQLite does not say why it cannot open a file.
-        with_log = path.with_name(f"{path.name}-wal").exists()
+        with_log = exists(path.with_name(f"{path.name}-wal"))
         # Without a write-ahead log nobody has it open, and `mode=ro` would leave an empty log behind.
         uri = f"{path.absolute().as_uri()}?{'mode=ro' if with_log else 'immutable=1'}"
         db = sqlite3.connect(uri, uri=True, isolation_level=None, timeout=BUSY_MILLISECONDS / 1000)

@@ -9,6 +9,8 @@ from contextlib import suppress
 from pathlib import Path
 from shutil import disk_usage
 
+from provd.system.small_files import exists
+
 log = logging.getLogger("provd.store")
 
 FILE = "reserved-space"
@@ -27,6 +29,6 @@ def free_reserve(state_dir: Path) -> None:
 def fill_reserve(state_dir: Path) -> None:
     """Reserve the space again, if there is plenty."""
     with suppress(OSError):
-        if not (state_dir / FILE).exists() and disk_usage(state_dir).free > 50 * RESERVED:
+        if not exists(state_dir / FILE) and disk_usage(state_dir).free > 50 * RESERVED:
             with (state_dir / FILE).open("wb") as file:
                 os.posix_fallocate(file.fileno(), 0, RESERVED)

@@ -14,6 +14,7 @@ from provd.store.admin import auth, takeover
 from provd.store.backup import back_up
 from provd.store.database import connect, migrate, migrations, now, transaction
 from provd.system.files import sync_path
+from provd.system.small_files import exists
 
 REASON = "the database was restored from a backup"
 
@@ -40,7 +41,7 @@ def restore(backup: Path, database: Path, *, original: Path | None = None) -> Se
                 auth.sign_out_everyone(db)
                 news = f"the database was restored from {backup.name}; paused operations: {len(paused)}"
                 activity.append(db, NewActivity(event=Event.DATABASE_RESTORED, message=news), now())
-        if database.exists():
+        if exists(database):
             _keep(database)
         new.replace(database)
         sync_path(database.parent)
@@ -60,13 +61,13 @@ def _keep(database: Path) -> None:
     Its write-ahead log moves too, because it must not be applied to the new database.
     """
     kept = database.with_name(KEPT)
-    older = next(path for n in count(1) if not (path := kept.with_suffix(f".{n}.db")).exists())
+    older = next(path for n in count(1) if not exists(path := kept.with_suffix(f".{n}.db")))
     for file, target in zip(_files(kept), _files(older), strict=True):
-        if file.exists():
+        if exists(file):
             file.replace(target)
     kept.hardlink_to(database)
     for log, kept_log in zip(_files(database)[1:], _files(kept)[1:], strict=True):
-        if log.exists():
+        if exists(log):
             log.replace(kept_log)
 
 

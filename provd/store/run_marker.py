@@ -32,6 +32,7 @@ from provd.store.database import Store, timestamp
 from provd.system import clock
 from provd.system.clock import boot_seconds
 from provd.system.files import sync_path
+from provd.system.small_files import exists
 
 log = logging.getLogger("provd.store")
 
@@ -113,7 +114,7 @@ class RunMarker:
             absent = clock.time() - last["time"]
             stopped = last["stopped"]
             recent = -CLOCK_TOLERANCE.total_seconds() <= absent <= LONGEST_DOWNTIME
-            if CONTAINER.exists() and recent and self._has(last["row"], last["at"]):
+            if exists(CONTAINER) and recent and self._has(last["row"], last["at"]):
                 if not stopped:  # It may be a replica that lacks the last minutes.
                     return StateDoubt(
                         "provd's container was restarted without a shutdown", ALL_STATES - ANSWERED
@@ -149,7 +150,7 @@ class RunMarker:
 
     def _write_note(self, *, stopped: bool = False) -> None:
         """In a container, write the last saved marker and the time to the state directory."""
-        if CONTAINER.exists():
+        if exists(CONTAINER):
             self._write(self._note, {**self._last, "time": clock.time(), "stopped": stopped})
 
     def _write(self, path: Path, content: Mapping[str, object]) -> None:

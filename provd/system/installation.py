@@ -1,21 +1,10 @@
-"""What differs between the ways to install provd."""
+"""The commands that differ between the ways to install provd."""
 
 import os
 import shutil
 from pathlib import Path
 
 FIRST_PROCESS = Path("/proc/1/cmdline")
-AUTHORITIES = {"SSL_CERT_FILE": "/etc/ssl/certs/ca-certificates.crt", "SSL_CERT_DIR": "/etc/ssl/certs"}
-
-
-def trust_system_authorities() -> None:
-    """Make this process and its children use Debian's CA certificates, unless the owner has named others.
-
-    A Python from outside Debian looks in other places, and would miss the owner's own authority.
-    """
-    for variable, path in AUTHORITIES.items():
-        if os.path.exists(path):
-            os.environ.setdefault(variable, path)
 
 
 def in_docker() -> bool:

@@ -13,6 +13,18 @@ LARGEST_CREDENTIAL = 4096
 LARGEST_CERTIFICATES = 1024 * 1024
 
 
+def exists(path: Path) -> bool:
+    """Whether the path leads to a file or directory. Raises `OSError` if that cannot be found out.
+
+    `Path.exists` takes a failing disk or a missing permission for an absent file, which is then overwritten.
+    """
+    try:
+        path.stat()
+    except FileNotFoundError, NotADirectoryError:
+        return False
+    return True
+
+
 def is_missing(path: Path) -> bool:
     """Whether nothing exists at the path.
 

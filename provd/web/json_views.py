@@ -5,11 +5,12 @@ in the API's documentation.
 """
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC, datetime
 from typing import Annotated, TypedDict
 
 import attrs
+import trio
 
 from provd.baremetal.progress.timeline import MILESTONES
 from provd.baremetal.pxe.mac_vendors import vendor_of
@@ -355,6 +356,11 @@ def activity_view(activity: Activity) -> ActivityView:
         "before": activity.before,
         "after": activity.after,
     }
+
+
+async def sighting_views(sightings: Iterable[Sighting]) -> list[SightingView]:
+    """Return the views of discovered machines. A thread makes them, because it loads the list of vendors."""
+    return await trio.to_thread.run_sync(list, map(sighting_view, sightings))
 
 
 def sighting_view(sighting: Sighting) -> SightingView:

@@ -16,6 +16,13 @@ def test_modules_form_no_cycle():
     assert order.index("provd.wiring") < order.index("provd.daemon")
 
 
+def test_provd_does_not_take_an_unreadable_file_for_an_absent_one():
+    """`Path.exists` does. Use `provd.system.small_files.exists`."""
+    sources = (Path(__file__).parents[2] / "provd").rglob("*.py")
+    calls = re.compile(r"(?<!await path)\.exists\(\)")
+    assert [file for file in sources if "setup" not in file.parts and calls.search(file.read_text())] == []
+
+
 def test_nothing_imports_a_test_module():
     """What several tests share belongs in a module without tests."""
     imports = [

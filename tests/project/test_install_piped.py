@@ -93,7 +93,7 @@ def test_a_python_that_cannot_be_fetched_changes_nothing(tmp_path, repository):
     environ = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
     done = subprocess.run(command, env=environ, capture_output=True, text=True)
     assert done.returncode == 1
-    assert "install Python 3.99 in /usr/local, and set PYTHON" in done.stderr
+    assert "Python 3.99 in /usr/local, and set PYTHON" in done.stderr
     assert sorted(os.listdir(tmp_path / "root/opt/provd")) == ["1", "current"]
 
 

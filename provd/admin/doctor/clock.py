@@ -7,6 +7,7 @@ import sys
 from pathlib import Path
 
 from provd.domain.checks import Check, ok, unknown, warning
+from provd.system.small_files import exists
 
 TIMESYNCD = Path("/run/systemd/timesync/synchronized")
 """systemd-timesyncd touches it after it has set the clock (systemd-timesyncd.service(8))."""
@@ -23,7 +24,7 @@ SET_CLOCK = "Run `timedatectl set-ntp true`, or `apt install chrony`. For a cont
 def check_clock() -> Check:
     """Check whether NTP synchronizes the system clock. The result is unknown if the kernel does not tell."""
     try:
-        synchronized = TIMESYNCD.exists() or not status() & STA_UNSYNC
+        synchronized = exists(TIMESYNCD) or not status() & STA_UNSYNC
     except OSError as exc:
         return unknown("clock", f"provd cannot see whether NTP synchronizes the clock: {exc.strerror}.")
     if synchronized:

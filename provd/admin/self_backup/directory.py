@@ -17,6 +17,7 @@ from provd.domain.errors import StoreError
 from provd.proxmox.read.node.services import server_of
 from provd.system.files import sync_path
 from provd.system.installation import in_docker
+from provd.system.small_files import exists
 from provd.system.threads import lane
 
 MARKER = ".provd-copies"
@@ -109,7 +110,7 @@ async def read_server(directory: Path) -> str:
 
 def _require_mounted(directory: Path) -> None:
     """Raise `StoreError` if the directory lacks its marker file, as when the share is not mounted."""
-    if not (directory / MARKER).exists():
+    if not exists(directory / MARKER):
         raise StoreError(f"it is not mounted, or its file {MARKER} is gone. Mount it, or name it again")
 
 

@@ -32,6 +32,7 @@ from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, open_store
 from provd.store.updates import schedule
 from provd.system.keys import STATE_FILE_NAME, KeyPair, Seal
+from provd.system.small_files import exists
 
 PAUSED = "provd was recovered from a backup"
 OF_THE_MACHINE = (*keys.NETWORK_BOOT, keys.PUBLIC_URL, "server.allowed_hosts", "proxmox.own_guest")
@@ -184,7 +185,7 @@ class UnpackedBackup:
             yield "The former provd had no API token and SSH key of its own. Connect the cluster"
         if manifest["has_password"]:
             yield "The former provd had the cluster's root password. Change it, or keep that provd off"
-        if (self.unpacked / FILES).exists():
+        if exists(self.unpacked / FILES):
             yield (
                 f"Its YAML files and credentials are in {kept / FILES}. Their server types, notification "
                 "targets and defaults for new hosts apply as settings. Copy other keys and scripts to "

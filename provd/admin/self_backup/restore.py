@@ -33,6 +33,7 @@ from provd.store.cluster import nodes
 from provd.store.cluster.nodes import KnownNode
 from provd.store.database import now, open_store
 from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME, KeyPair
+from provd.system.small_files import exists
 
 LOGIN_SECONDS = 30.0
 
@@ -136,7 +137,7 @@ class Restorer:
         """
         access = self.contents.access
         upload = self._work / "upload"
-        if request.uploaded and not upload.exists():
+        if request.uploaded and not exists(upload):
             raise Conflict("no file was uploaded")
         if request.login is not None and access.credentials.key is None:
             async with self.connector.log_in(request.login) as login:
@@ -266,7 +267,7 @@ class Restorer:
         A systemd credential wins over the file, and provd cannot change it.
         """
         directory = credentials_dir(self.contents.environ)
-        if directory is None or not (directory / CREDENTIAL_NAME).exists():
+        if directory is None or not exists(directory / CREDENTIAL_NAME):
             return
         if copied.read_bytes() != self.contents.seal.master:
             raise Conflict(

@@ -12,6 +12,7 @@ from provd.admin.self_backup.file_format import stamp
 from provd.config.provisioning import PathsSection
 from provd.system.files import sync_path
 from provd.system.keys import STATE_FILE_NAME
+from provd.system.small_files import exists
 
 BEFORE = "before"
 _NOT_MOVED = "before-not-moved"
@@ -54,14 +55,14 @@ def finish(paths: PathsSection) -> bool:
     new = next(state_dir.glob("recovery-*.new"), None)
     if new is None:
         return False
-    if (new / _NOT_MOVED).exists():
+    if exists(new / _NOT_MOVED):
         # No backup has the archives, so they stay if they can still be read.
         replaced = (database,) if _has_same_key(state_dir, new) else (database, paths.archives)
         databases = (f"{path.name}{end}" for path in replaced for end in ("", *_LOGS))
         _move([STATE_FILE_NAME, *databases], state_dir, new / BEFORE)
         (new / _NOT_MOVED).unlink()
         sync_path(new)
-    if (new / database.name).exists():
+    if exists(new / database.name):
         for end in _LOGS:  # A command may have created an empty database meanwhile.
             (state_dir / f"{database.name}{end}").unlink(missing_ok=True)
     _move([STATE_FILE_NAME, database.name], new, state_dir)
@@ -75,16 +76,16 @@ def _has_same_key(state_dir: Path, new: Path) -> bool:
 
     A state without a key file has the systemd credential. The present key may have been moved already.
     """
-    if not (key := new / STATE_FILE_NAME).exists():
+    if not exists(key := new / STATE_FILE_NAME):
         return True
     present = (directory / STATE_FILE_NAME for directory in (state_dir, new / BEFORE))
-    return any(file.exists() and file.read_bytes() == key.read_bytes() for file in present)
+    return any(exists(file) and file.read_bytes() == key.read_bytes() for file in present)
 
 
 def _move(names: list[str], source: Path, target: Path) -> None:
     """Move those of the named files that exist from `source` to `target`, and sync both directories."""
     for name in names:
-        if (source / name).exists():
+        if exists(source / name):
             (source / name).replace(target / name)
     sync_path(target)
     sync_path(source)

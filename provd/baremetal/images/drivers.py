@@ -20,6 +20,7 @@ from provd.baremetal.images.signed_loaders import PACKAGES
 from provd.baremetal.live_system import cpio
 from provd.domain.errors import BadImage
 from provd.domain.text.untrusted_json import one_line
+from provd.system.small_files import exists
 
 log = logging.getLogger("provd.images")
 
@@ -107,7 +108,7 @@ KERNEL_HEADER = 0x10300
 
 def find_drivers(directory: Path) -> Path | None:
     """Return the driver archive of the image in `directory`, or None if it has none."""
-    return path if (path := directory / DRIVERS).exists() else None
+    return path if exists(path := directory / DRIVERS) else None
 
 
 def why_no_drivers(directory: Path) -> str:

@@ -42,6 +42,7 @@ from provd.baremetal.images.signed_loaders import signed_loaders
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound
 from provd.store.images import Image
 from provd.system.files import sync_path
+from provd.system.small_files import exists
 
 log = logging.getLogger("provd.images")
 
@@ -115,7 +116,7 @@ class ImageFiles:
         path.mkdir(mode=0o700, parents=True, exist_ok=True)
         with locked(path, wait_seconds=LOCK_WAIT_SECONDS) as free:
             # Another import may have renamed it before we locked it.
-            if not free or not path.exists():
+            if not free or not exists(path):
                 raise Conflict(f"{name} is already being imported")
             yield path
 
@@ -133,7 +134,7 @@ class ImageFiles:
             if found.prepared_size > LARGEST_ISO:
                 raise BadImage(f"{source} is too large: {found.size} bytes, the limit is 4 GiB")
             target = partial / ISO
-            present = 0 if move or not target.exists() else target.stat().st_size
+            present = 0 if move or not exists(target) else target.stat().st_size
             reused = found.size if move else min(present, found.prepared_size)
             written = found.prepared_size - reused
             require_free_space(partial, written + found.kernel.size + found.initrd.size)
@@ -213,7 +214,7 @@ class ImageFiles:
         is left over from a power failure and is replaced.
         """
         final = self.of(name)
-        if final.exists():
+        if exists(final):
             with locked(final) as free:
                 if not free:
                     raise Conflict(f"{name} is already being imported")
@@ -287,7 +288,7 @@ class ImageFiles:
 
     def names(self) -> set[str]:
         """Return the names of the image directories on disk."""
-        if not self.directory.exists():
+        if not exists(self.directory):
             return set()
         names = {path.name for path in self.directory.iterdir() if path.is_dir()}
         return {name for name in names - RESERVED if NAME.fullmatch(name)}
@@ -300,12 +301,12 @@ class ImageFiles:
             with suppress(FileNotFoundError), locked(path) as free:
                 if free:
                     file = path / ISO
-                    copied[path.name.removeprefix(IMPORT)] = file.stat().st_size if file.exists() else 0
+                    copied[path.name.removeprefix(IMPORT)] = file.stat().st_size if exists(file) else 0
         return copied
 
     def _hidden(self, prefix: str) -> list[Path]:
         """Return the sorted entries of the image directory whose names start with `prefix`."""
-        if not self.directory.exists():
+        if not exists(self.directory):
             return []
         return [path for path in sorted(self.directory.iterdir()) if path.name.startswith(prefix)]
 

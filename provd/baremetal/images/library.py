@@ -31,6 +31,7 @@ from provd.store.baremetal import boot_once
 from provd.store.database import now
 from provd.store.host_changes import AppState, Change
 from provd.store.images import Image, NewImage
+from provd.system.small_files import exists
 
 BUSY_THREADS = 2
 """Concurrent imports and checks. More would only compete for the disk."""
@@ -245,7 +246,7 @@ class ImageLibrary:
         """Create the live system's drivers for each image that lacks them, as those of an older provd do."""
         for image in self.everything():
             directory = self.files.of(image.name)
-            if directory.exists() and not (directory / DRIVERS).exists():
+            if exists(directory) and not exists(directory / DRIVERS):
                 await self._in_thread(
                     partial(
                         self.files.add_drivers, directory, directory / ISO, trio.from_thread.check_cancelled

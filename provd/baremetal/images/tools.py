@@ -21,6 +21,7 @@ from provd.baremetal.images.files import KEPT_SECONDS, NAME, PIECE, TOOLS, Tick
 from provd.baremetal.images.installer_files import LARGEST_ISO
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound
 from provd.system.files import sync_path
+from provd.system.small_files import exists
 
 HEAD_BYTES = 4096
 """The number of bytes that is enough to recognize a file."""
@@ -59,7 +60,7 @@ class Tools:
 
     def everything(self) -> list[Tool]:
         """Return all tools in the directory, sorted by name."""
-        if not self.directory.exists():
+        if not exists(self.directory):
             return []
         tools = map(_read, sorted(self.directory.iterdir()))
         return [tool for tool in tools if tool is not None]
@@ -88,7 +89,7 @@ class Tools:
         """
         target = self.path(name)
         partial = self.directory / f".{secrets.token_hex(8)}"
-        if target.exists():
+        if exists(target):
             raise Conflict(f"the tool {name} already exists. Remove it first or use another name")
         self.directory.mkdir(mode=0o700, parents=True, exist_ok=True)
         try:

@@ -23,6 +23,7 @@ from provd.baremetal.images.tools import identify, identify_file
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound
 from provd.domain.text.untrusted_json import one_line
 from provd.system.files import sync_path
+from provd.system.small_files import exists
 
 LARGEST_CHUNK = 1 << 20
 """Bytes per request: the server's limit for all bodies, because it reads them before authentication. Chunks
@@ -198,7 +199,7 @@ class Uploads:
 
     def _load(self) -> list[Upload]:
         """Return the uploads on disk, and delete those that are expired or invalid."""
-        if not self._directory.exists():
+        if not exists(self._directory):
             return []
         uploads = []
         for directory in sorted(self._directory.iterdir()):
@@ -217,7 +218,7 @@ def _read(directory: Path) -> Upload | None:
     """
     try:
         metadata = json.loads((directory / "upload.json").read_bytes())
-        if (directory / "iso").exists():
+        if exists(directory / "iso"):
             offset = (directory / "iso").stat().st_size
         else:
             # After a power failure, data since the last sync may be lost although the file size is kept.

@@ -8,6 +8,7 @@ from pathlib import Path, PurePath
 from attrs import field, frozen
 
 from provd.baremetal.live_system import cpio
+from provd.system.small_files import exists
 
 BUSYBOX = "provd/bin/busybox"
 GUEST = files("provd.baremetal.live_system").joinpath("guest")
@@ -33,7 +34,7 @@ class LiveSystem:
     def is_usable(self) -> bool:
         """Whether the live system could be built, and no program has been removed since provd started."""
         return bool(self.archive) and all(
-            path.exists() for path in (*self.binaries.values(), *self.tools.values())
+            exists(path) for path in (*self.binaries.values(), *self.tools.values())
         )
 
 

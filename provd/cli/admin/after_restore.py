@@ -16,6 +16,7 @@ from provd.proxmox.credentials.files import credentials_dir, read_cluster_creden
 from provd.store import hosts, images
 from provd.store.database import Store
 from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME, Seal, load_master_key
+from provd.system.small_files import exists
 
 
 def find_missing(file: Path | None) -> list[str]:
@@ -60,7 +61,7 @@ def _missing_sealing_key(config: Config, store: Store) -> Iterator[str]:
     """
     credentials = credentials_dir(os.environ)
     path = config.paths.state_dir / STATE_FILE_NAME
-    if not path.exists() and not (credentials is not None and (credentials / CREDENTIAL_NAME).exists()):
+    if not exists(path) and not (credentials is not None and exists(credentials / CREDENTIAL_NAME)):
         yield (
             f"the database key {path}. Copy it there before you start provd, unless it is a systemd "
             "credential. Without it, provd cannot read the root password for new hosts, notification "

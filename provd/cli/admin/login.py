@@ -18,6 +18,7 @@ from provd.cli.output import confirm, yes_option
 from provd.cli.output_file import writing
 from provd.domain.errors import Invalid
 from provd.system import clock
+from provd.system.http.authorities import system_context
 lazy from provd.config.fields import fingerprint
 
 POLL_SECONDS = 1.0
@@ -60,7 +61,7 @@ def trusted_certificate(url: str, expected: str | None, yes: bool) -> str:
     try:
         with (
             socket.create_connection(where, timeout=10) as tcp,
-            ssl.create_default_context().wrap_socket(tcp, server_hostname=address.hostname),
+            system_context().wrap_socket(tcp, server_hostname=address.hostname),
         ):
             return ""
     except ssl.SSLCertVerificationError:

@@ -29,7 +29,7 @@ from provd.domain.errors import Invalid
 from provd.domain.text.secrets import Secret
 from provd.system import clock
 from provd.system.installation import log_command
-from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, read_at_most
+from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, exists, read_at_most
 
 PATH = "/api/recovery"
 PIECE = 1 << 20
@@ -61,7 +61,7 @@ def on(client: Client, key_file: Path, new_key: bool) -> None:
     """
     if client.get(PATH, returns=views.RecoveryView)["on"] and not new_key:
         raise Failed("Backups are on already. If you have lost the key, use --new-key")
-    if key_file != STDOUT and key_file.exists():
+    if key_file != STDOUT and exists(key_file):
         raise Failed(f"{key_file} exists. Name another file for the key")
     key = client.post(f"{PATH}/key", returns=views.RecoveryKeyView)
     command = ["recovery", "on", *(["--new-key"] if new_key else [])]

@@ -28,6 +28,7 @@ from provd.cli.output_file import STDOUT, cannot_write, writing
 from provd.domain.text.file_names import escaped, unescaped
 from provd.domain.text.labels import source_label
 from provd.domain.text.wording import size
+from provd.system.small_files import exists
 
 VERIFY_SECONDS = 900.0
 """The read timeout of a download. provd reads all of it before it sends the first byte."""
@@ -294,7 +295,7 @@ def _download(
             name = Path(entry["name"] or _name(found["source"])).name
             suffix = "" if entry["type"] == "file" else ".tar.gz"
             file /= name + suffix
-        if file.exists() and not file.is_file():
+        if exists(file) and not file.is_file():
             raise WrongUse(f"{file} is not a regular file. Choose another name with --to")
         if existed := os.path.lexists(file):
             confirm(f"{file} exists. Overwrite it?", yes)

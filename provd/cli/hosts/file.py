@@ -16,6 +16,7 @@ from provd.cli.output import WIDEST, confirm, output_option, print_json, print_t
 from provd.cli.output_file import FILE, STDOUT, writing
 from provd.domain.checks import blocked, check_view
 from provd.domain.errors import ConfigError
+from provd.system.small_files import exists
 lazy from provd.config.yaml_file import Document
 lazy from provd.domain.text.input_parser import MAX_ITEMS
 lazy from provd.provisioning.hosts.declared import HostsFile
@@ -127,12 +128,12 @@ def export(client: Client, file: Path | None, output: str, yes: bool) -> None:
     if file is None or file == STDOUT:
         click.echo(text, nl=False)
         return
-    if output == "known_hosts" and file.exists():
+    if output == "known_hosts" and exists(file):
         raise WrongUse(
             f"{file} may have the keys of other machines. To add those of provd, run: "
             f"provd export -o known_hosts >> {shlex.quote(str(file))}"
         )
-    if file.exists():
+    if exists(file):
         confirm(f"Replace {file}?", yes)
     with writing(file, ["export", "--output", output], mode=0o666) as target:
         target.write(text.encode())

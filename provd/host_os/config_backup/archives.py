@@ -33,6 +33,7 @@ from provd.store.host_os import archives, content, removed_hosts
 from provd.store.host_os.content import ChunkReader, Writer
 from provd.store.reserve import free_reserve
 from provd.system.keys import Seal
+from provd.system.small_files import exists
 from provd.system.ssh.ssh_client import Completed, OutputStream, Session
 
 RESERVE = 2 << 30
@@ -163,7 +164,7 @@ class Archives:
 
         On a full disk, it begins with the space that provd keeps in reserve.
         """
-        if not self.path.exists():
+        if not exists(self.path):
             return
         async with self._writing:
             if unwanted and self._is_disk_full():
@@ -182,7 +183,7 @@ class Archives:
 
     def _stored(self) -> list[Archive]:
         """Return all archives, newest first. Raises `StoreError`."""
-        if not self.path.exists():
+        if not exists(self.path):
             return []
         try:
             with archives.open_archives(self.path) as store:

@@ -12,6 +12,7 @@ import ssl
 import sys
 
 from apprise import Apprise, LogCapture, OverflowMode
+from urllib3.util import ssl_
 
 SHORT_MESSAGE = 1000
 """A service with a lower limit, such as SMS, gets only the beginning. It may charge for each part."""
@@ -28,6 +29,7 @@ def main() -> None:
     system = ssl.get_default_verify_paths()
     if authorities := system.cafile or system.capath:
         os.environ.setdefault("REQUESTS_CA_BUNDLE", authorities)
+    ssl_.VERIFY_X509_STRICT = ssl.VERIFY_DEFAULT  # type: ignore[attr-defined]  # as in authorities.py
     message = json.load(sys.stdin)
     resource.setrlimit(resource.RLIMIT_DATA, (MOST_MEMORY, MOST_MEMORY))
     services = Apprise()

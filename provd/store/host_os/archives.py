@@ -15,6 +15,7 @@ from provd.domain.hosts import Host
 from provd.domain.operations import Operation
 from provd.store.database import Db, Store, explain, migrate, timestamp
 from provd.store.rows import from_row
+from provd.system.small_files import exists
 
 SCHEMA = """\
 CREATE TABLE chunks (id BLOB PRIMARY KEY, sealed BLOB NOT NULL) STRICT;
@@ -68,7 +69,7 @@ def open_archives(path: Path) -> Iterator[Store]:
 def _open(path: Path) -> Store:
     """Open the database of the archives. A new file gets the schema, and shrinks after deletions."""
     try:
-        if not path.exists():
+        if not exists(path):
             for suffix in ("-wal", "-shm"):
                 path.with_name(path.name + suffix).unlink(missing_ok=True)
             path.touch(mode=0o600)

@@ -11,7 +11,7 @@ from cryptography import x509
 from provd.domain.errors import ConfigError
 from provd.system.files import private_draft, sync_path
 from provd.system.http.create_certificate import create
-from provd.system.small_files import LARGEST_CERTIFICATES, read_file
+from provd.system.small_files import LARGEST_CERTIFICATES, exists, read_file
 
 FILE_NAME = "https.pem"
 
@@ -23,7 +23,7 @@ def own_certificate(state_dir: Path, host: str) -> Path:
     """
     path = state_dir / FILE_NAME
     try:
-        if not path.exists() or _normalized(host) not in names(path):
+        if not exists(path) or _normalized(host) not in names(path):
             with private_draft(path, create(host)) as new:
                 new.replace(path)
             sync_path(state_dir)

@@ -11,6 +11,8 @@ from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnec
 from pathlib import Path
 from urllib.parse import quote, urlsplit
 
+from provd.system.http.authorities import system_context
+
 CONNECT_SECONDS = 10.0
 READ_SECONDS = 900.0
 """The default read timeout. It is long, because a cancellation returns only when everything is undone."""
@@ -135,7 +137,7 @@ def _notice_dead_server(sock: socket.socket) -> None:
 def _tls_context(certificate: str) -> ssl.SSLContext:
     """Return a TLS client context that trusts only this PEM certificate, or the system's CAs if empty."""
     if not certificate:
-        return ssl.create_default_context()
+        return system_context()
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     # Trust exactly this certificate, whoever signed it.

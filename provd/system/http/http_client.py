@@ -36,6 +36,7 @@ from httpx import (
     WriteTimeout,
 )
 
+from provd.system.http.authorities import system_context
 from provd.system.http.http_connections import Connections
 from provd.system.http.reply_limit import LimitedTransport
 
@@ -126,7 +127,7 @@ def _open_transport(verify: ssl.SSLContext, *, legacy_tls: bool) -> AsyncHTTPTra
         verify.options |= ssl.OP_NO_RENEGOTIATION | ssl.OP_LEGACY_SERVER_CONNECT
         verify.set_ciphers("DEFAULT")
     transport = AsyncHTTPTransport(verify=verify, limits=LIMITS, trust_env=False)
-    transport._pool._network_backend = Connections()  # httpx 0.28 has no public option for it
+    transport._pool._network_backend = Connections()  # httpx has no public option for it
     return transport
 
 
@@ -146,7 +147,7 @@ class _SystemTrust(AsyncBaseTransport):
         if request.url.scheme == "http":
             return await self._plain.handle_async_request(request)
         if self._secure is None:
-            self._secure = _open_transport(ssl.create_default_context(), legacy_tls=self._legacy_tls)
+            self._secure = _open_transport(system_context(), legacy_tls=self._legacy_tls)
         return await self._secure.handle_async_request(request)
 
     async def aclose(self) -> None:

@@ -11,7 +11,7 @@ from provd.store import hosts
 from provd.web.admin.first_steps import FirstStep, guide_context, guided_checks, postponed_checks
 from provd.web.admin.readiness import readiness_view
 from provd.web.baremetal.undiscovered import causes
-from provd.web.json_views import server_type_view, sighting_view
+from provd.web.json_views import server_type_view, sighting_views
 from provd.web.rendering import Pages
 
 PREPARATION = (FirstStep.NETWORK, FirstStep.CLUSTER, FirstStep.ROOT_PASSWORD, FirstStep.IMAGE)
@@ -30,7 +30,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         seen = sorted(
             parts.store.read_cached(hosts.sightings), key=lambda sighting: (sighting.first_seen, sighting.mac)
         )
-        discovered = [sighting_view(sighting) for sighting in seen if not sighting.ignored]
+        views = await sighting_views(seen)
+        discovered = [view for view in views if not view["ignored"]]
         postponed = postponed_checks(parts)
         guided = guided_checks(parts)
         checks = [check for check in readiness_view(parts)["checks"] if check["name"] not in postponed]
@@ -53,7 +54,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             prepares=prepares,
             waits=not (discovered or prepares or certain_cause),
             discovered=discovered,
-            ignored=[sighting_view(sighting) for sighting in seen if sighting.ignored],
+            ignored=[view for view in views if view["ignored"]],
             checks=checks,
             faults=faults,
             blockers=blockers,

@@ -49,7 +49,7 @@ from provd.web.json_views import (
     SightingView,
     operation_view,
     server_type_view,
-    sighting_view,
+    sighting_views,
 )
 from provd.web.rendering import fragment, wants_fragment
 
@@ -300,7 +300,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def list_sightings() -> SightingList:
         """List discovered machines that are not registered."""
-        return {"sightings": [sighting_view(seen) for seen in read(hosts.sightings)]}
+        return {"sightings": await sighting_views(read(hosts.sightings))}
 
     @api.post("/sightings/<mac>/ignore")
     @endpoint

@@ -4,6 +4,7 @@ Reads from disk run in a thread. Slow clients are waited for, stalled ones time 
 headers as bytes.
 """
 
+import ctypes
 import errno
 import os
 import socket
@@ -26,6 +27,10 @@ WINDOW = 2 << 20
 """Bytes per call of sendfile, which blocks the event loop for less than a millisecond."""
 CHECKPOINT_BYTES = 4 << 20
 """Bytes between two checkpoints for a client that is always ready for more."""
+
+# Portable builds of Python lack preadv2(2), although Debian's C library has it.
+_LIBC = ctypes.CDLL(None)
+RWF_NOWAIT = 8
 
 
 class CutOff(OSError):
@@ -197,12 +202,9 @@ def duplicate_fd(fd: int, opened: ExitStack) -> int:
 def in_page_cache(fd: int, offset: int, count: int) -> bool:
     """Whether the first and last byte of the range are in the page cache.
 
-    False if the file system or this build of Python cannot tell.
+    False if the file system cannot tell.
     """
-    if not hasattr(os, "RWF_NOWAIT"):
-        return False
-    byte = bytearray(1)
-    try:
-        return all(os.preadv(fd, [byte], at, os.RWF_NOWAIT) == 1 for at in (offset, offset + count - 1))
-    except OSError:
-        return False
+    byte = ctypes.create_string_buffer(1)
+    vector = (ctypes.c_size_t * 2)(ctypes.addressof(byte), 1)  # struct iovec
+    ends = (ctypes.c_int64(offset), ctypes.c_int64(offset + count - 1))
+    return all(_LIBC.preadv2(fd, vector, 1, position, RWF_NOWAIT) == 1 for position in ends)

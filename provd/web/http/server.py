@@ -266,8 +266,8 @@ class Connection(TCPServer):
                 if taken <= LARGEST_BODY:
                     taken += len(message["body"])
                     return {**message, "more_body": message["more_body"] and taken <= LARGEST_BODY}
-            # Hypercorn also sends "disconnect" after every response. Cancelling then would interrupt its
-            # return to the idle state: the timer would not start, and the connection would stay open.
+            # Hypercorn also sends "disconnect" after every response. Cancelling then would interrupt the
+            # app's clean-up.
             if not answered:
                 request.cancel()
             # Do not forward it: quart-trio would cancel the same scope, but a handler that has just finished

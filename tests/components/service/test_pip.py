@@ -80,7 +80,7 @@ def pip_install(machine: Container, source: str, venv: str) -> None:
         (shutil.copytree if (CHECKOUT / name).is_dir() else shutil.copy)(CHECKOUT / name, copy / name)
     manual = (CHECKOUT / "deploy/docs/install.md").read_text()
     [commands] = re.findall(r"(?s)```sh\n(python3 -m venv .*?)```", manual)
-    machine.run("sh", "-ec", commands.replace("sudo ", "").replace("~/provd", venv).replace("~", "/srv"))
+    machine.run("sh", "-ec", commands.replace("sudo ", "").replace("~/provd-3.15", venv).replace("~", "/srv"))
     if source == "git":
         commit = "git -c user.name=test -c user.email=test@localhost commit --quiet --message sources"
         run("sh", "-ec", f"cd {copy}; git init --quiet; git add .; {commit}", GIT_CONFIG_GLOBAL="/dev/null")

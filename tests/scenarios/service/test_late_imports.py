@@ -17,7 +17,10 @@ async def test_the_event_loop_imports_no_library_while_a_machine_boots(world):
     at_start = len(world.log.read_text())
     _, operation = await world.whole_rebuild(world.machine())
     assert operation["outcome"] == "done"
-    for path in ("/", f"/ops/{operation['id']}", "/metrics"):
+    await world.client.get("/ipxe/3c:ec:ef:00:00:01")
+    [unknown] = (await world.call("GET", "/api/sightings"))["sightings"]
+    assert unknown["vendor"]
+    for path in ("/", "/add", f"/ops/{operation['id']}", "/metrics"):
         (await world.client.get(path)).raise_for_status()
     packages = set(re.findall(rf"{MARK} (\w+)", world.log.read_text()[at_start:]))
     assert "encodings" in packages  # Python loads its small codecs at their first use.

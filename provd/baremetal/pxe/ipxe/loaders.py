@@ -17,6 +17,7 @@ from provd.baremetal.pxe.shim_authorities import find_authorities
 from provd.domain.baremetal.architectures import Architecture
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.errors import ConfigError
+from provd.system.small_files import exists
 from provd.system.unpacked import INSTALLED_IPXE, UNPACKED_IPXE
 
 LARGEST_LOADER = 16 << 20
@@ -250,7 +251,7 @@ def load_loaders(directory: Path, overrides: Mapping[Architecture, str]) -> Load
         loader = next((loader for loader in fit if loader.architecture is architecture), None)
         if loader is not None:
             usual[architecture] = loader
-    if any(source.exists() for source in sources):
+    if any(exists(source) for source in sources):
         for architecture, name in overrides.items():
             usual[architecture] = _check_override(directory, architecture, found.get(name), name)
     return Loaders(directory=directory, by_name=found, usual=usual, complaints=tuple(complaints))
@@ -274,7 +275,7 @@ def _read(directory: Path, overrides: Mapping[Architecture, str], complaints: li
 
     Raises `ConfigError` if the directory exists, but cannot be read.
     """
-    if not directory.exists():
+    if not exists(directory):
         return
     try:
         names = {file.name for file in directory.iterdir() if file.suffix in SUFFIXES}

@@ -11,6 +11,7 @@ from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.store import operations
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import Db, now
+from provd.system.small_files import exists
 
 CLEAN = BackgroundJob(
     name="saved_files",
@@ -57,7 +58,7 @@ class SavedFilesCleanup:
         self._seen.clear()
         self._seen.update(store.read(_active_operations))
         await self.backup_files.sweep()
-        if self.archives.path.exists():
+        if exists(self.archives.path):
             await self.archives.clean(store, await confirmed_time(self.clock_doubt))
 
     def _is_cleanup_due(self, _subject: str, _record: Record) -> bool:

@@ -11,19 +11,20 @@ from provd.domain.text.secrets import Secret
 from provd.monitoring.notifications.apprise_client import send
 from provd.monitoring.notifications.apprise_process import MOST_MEMORY
 from provd.monitoring.notifications.messages import TEST
-from provd.system.http.certificate import own_certificate, server_context
+from provd.system.http.certificate import server_context
+from support.own_authority import signed_by_an_owner
 
 
 async def test_sends_only_to_servers_that_the_system_trusts(tmp_path, monkeypatch):
     for name in ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"):
         monkeypatch.delenv(name, raising=False)
-    certificate = own_certificate(tmp_path, "127.0.0.1")
+    authority, certificate = signed_by_an_owner(tmp_path)
     ntfy = WebServer(tls=server_context(certificate))
     with ntfy.up():
         url = Secret(f"ntfys://127.0.0.1:{ntfy.port}/machines?mode=private")
         with pytest.raises(NotificationFailed):
             await send(url, TEST)
-        monkeypatch.setenv("SSL_CERT_FILE", str(certificate))
+        monkeypatch.setenv("SSL_CERT_FILE", str(authority))
         await send(url, TEST)
         assert (await ntfy.received()).json["title"] == TEST.title
 

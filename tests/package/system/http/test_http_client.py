@@ -20,7 +20,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from package.system.http.canned_server import serving
-from provd.system.http.certificate import own_certificate, server_context
+from provd.system.http.certificate import server_context
 from provd.system.http.http_client import (
     CertificateMismatch,
     HTTPError,
@@ -28,6 +28,7 @@ from provd.system.http.http_client import (
     find_mismatch,
     open_client,
 )
+from support.own_authority import signed_by_an_owner
 from support.timeouts import TIMEOUT
 
 Handler = Callable[[trio.abc.Stream], Awaitable[None]]
@@ -117,8 +118,8 @@ async def test_uses_certificate_authorities_without_a_fingerprint(certificate: C
 
 async def test_trusts_the_authorities_of_the_system(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Which an operator can extend, see update-ca-certificates(8)."""
-    path = own_certificate(tmp_path, "127.0.0.1")
-    monkeypatch.setenv("SSL_CERT_FILE", str(path))
+    authority, path = signed_by_an_owner(tmp_path)
+    monkeypatch.setenv("SSL_CERT_FILE", str(authority))
     async with serving(OK, server_context(path)) as server, open_client() as client:
         assert (await client.get(f"https://127.0.0.1:{server.port}/")).text == "ok"
 

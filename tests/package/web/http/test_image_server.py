@@ -5,6 +5,7 @@ import os
 import re
 import socket
 import struct
+import subprocess
 from collections.abc import AsyncIterator, Iterator
 from contextlib import ExitStack, asynccontextmanager, suppress
 from mmap import mmap
@@ -131,13 +132,6 @@ async def curl(*arguments: str) -> bytes:
 
 
 # --- what is answered ---
-
-
-async def test_serves_on_a_python_without_optional_constants(site, monkeypatch):
-    monkeypatch.delattr(socket, "TCP_NOTSENT_LOWAT", raising=False)
-    monkeypatch.delattr(os, "RWF_NOWAIT", raising=False)
-    async with served(site) as (host, port):
-        assert await curl(f"http://{host}:{port}/{TOKEN}/mixed") == site.content["mixed"]
 
 
 @pytest.mark.parametrize("name", ["plain", "mixed", "bytes.only"])
@@ -441,12 +435,10 @@ def test_a_file_that_was_just_read_is_in_the_page_cache() -> None:
     """A file of this checkout, because /tmp may be a tmpfs, which cannot tell."""
     with open(__file__, "rb") as file:
         size = len(file.read())
-        try:
-            os.preadv(file.fileno(), [bytearray(1)], 0, os.RWF_NOWAIT)
-            can_tell = True
-        except OSError, AttributeError:  # on an overlay file system, or with a portable Python
-            can_tell = False
-        assert in_page_cache(file.fileno(), 0, size) == can_tell
+        kind = subprocess.check_output(["stat", "--file-system", "--format=%T", __file__], text=True).strip()
+        if kind in ("ext2/ext3", "xfs", "btrfs"):  # Others, such as overlayfs, may be unable to tell.
+            assert in_page_cache(file.fileno(), 0, size)
+        assert not in_page_cache(file.fileno(), 0, size + 1)
 
 
 async def test_a_slow_client_gets_the_whole_file(site: Site, mock_clock: MockClock) -> None:

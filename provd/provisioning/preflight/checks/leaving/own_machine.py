@@ -12,12 +12,13 @@ from provd.provisioning.preflight.facts import RebuildFacts
 from provd.proxmox.read.node.services import of_provd
 from provd.proxmox.read.own_guest import NAME_IT
 from provd.store import run_marker
+from provd.system.small_files import exists
 
 
 def _afterwards() -> str:
     """Return the sentence that says how the operation continues after provd has stopped with its node."""
     waits = "it waits until you resume the operation."
-    if not run_marker.CONTAINER.exists():
+    if not exists(run_marker.CONTAINER):
         return f"Afterwards {waits}"
     limit = duration(run_marker.LONGEST_DOWNTIME)
     return f"If provd is back within {limit}, it continues by itself. Otherwise {waits}"
