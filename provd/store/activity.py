@@ -138,7 +138,8 @@ def state_change_rows(db: Db, operation_id: OperationId) -> list[Activity]:
                   (SELECT id FROM activity INDEXED BY activity_state_changes
                     WHERE operation_id = ? AND before IS NOT after
                     UNION
-                   SELECT id FROM activity WHERE operation_id = ? AND event IN (?, ?, ?))
+                   SELECT id FROM activity INDEXED BY activity_by_event
+                    WHERE operation_id = ? AND event IN (?, ?, ?))
             ORDER BY id""",
         (operation_id, operation_id, Event.CLUSTER_RELEASED, Event.CLUSTER_LEFT, Event.HOST_REMOVED),
     )
@@ -281,12 +282,12 @@ def _select(db: Db, where: Mapping[str, int | None], order: str, limit: int) -> 
 
 def is_untouched(db: Db, host_id: HostId) -> bool:
     """Whether the host was registered, and never installed or a cluster node."""
+    # In a WHERE clause, newer SQLite makes the first EXISTS a join, and reads the host's whole history.
     row = db.execute(
-        """SELECT 1
-            WHERE EXISTS (SELECT 1 FROM activity WHERE host_id = ?1 AND before = 'registered')
+        """SELECT EXISTS (SELECT 1 FROM activity WHERE host_id = ?1 AND before = 'registered')
               AND NOT EXISTS (SELECT 1 FROM activity WHERE host_id = ?1 AND after IN ('installing', 'ready'))
               AND NOT EXISTS (SELECT 1 FROM operations JOIN departures ON id = operation_id
                                WHERE host_id = ?1)""",
         (host_id,),
     ).fetchone()
-    return row is not None
+    return bool(row[0])

@@ -281,8 +281,11 @@ class Connection(TCPServer):
                 message = {**message, "headers": [*message["headers"], (b"connection", b"close")]}
             if message["type"] == "http.response.body" and not message.get("more_body"):
                 answered = True
-            with suppress(ClientDisconnectedError):  # `take` ends the request.
+            try:
                 await send(message)
+            except ClientDisconnectedError:  # Quart would log it as an error of the app.
+                request.cancel()
+                await trio.lowlevel.checkpoint()
 
         scope["extensions"] = {SIGN_IN: {"call": self._sign_in}}
         if self._user is not None:

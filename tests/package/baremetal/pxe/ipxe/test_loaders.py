@@ -184,7 +184,7 @@ def test_reports_missing_builds(tmp_path: Path) -> None:
     assert not loaders.by_name
     (problem,) = loaders.problems()
     assert "BIOS and UEFI x64" in problem
-    assert "package ipxe" in problem
+    assert "provd setup" in problem
 
 
 def test_warns_about_old_builds(tmp_path: Path) -> None:
