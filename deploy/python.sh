@@ -13,7 +13,7 @@ find_python() {
             say "PYTHON=$PYTHON is no Python $python_version that provd can use here"
     done
     fetch_python "$1" "$(uname -m)" || { [ ! -d "$1" ] || say "Warning: Python was not updated, because of the error above"; }
-    "$1/bin/python$python_version" -I -c '' 2>/dev/null ||
+    "$1/bin/python$python_version" -I -c '' ||
         fail "could not get a Python $python_version that runs here, and nothing was changed. Correct the error" \
             "above. If a download has failed, check the connection, or set UV_PYTHON_INSTALL_MIRROR. Or install" \
             "Python $python_version in /usr/local, and set PYTHON to its path"
@@ -31,7 +31,7 @@ print(os.path.realpath(sys._base_executable))' "$python_version" 2>/dev/null
 # After a failure, DIRECTORY is as it was.
 fetch_python() (
     stamp="Python $python_version for $2, by uv $(uv_version)"
-    [ ! -e "$1/bin/python$python_version" ] || ! echo "$stamp" | cat - "$1/.fetched" | sort -CV || exit 0
+    ! "$1/bin/python$python_version" -I -c '' 2>/dev/null || ! echo "$stamp" | cat - "$1/.fetched" | sort -CV || exit 0
     say "fetching $stamp"
     work=$(mktemp -d "$1.XXXXXX") || exit
     trap 'rm -rf "$work"' EXIT

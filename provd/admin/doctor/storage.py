@@ -43,7 +43,7 @@ def check_disk(directories: Iterable[Path], images: Iterable[KnownImage], archiv
     needed = max([size or 0 for image in images for size in image.files.values()] + [0]) or USUAL_IMAGE
     seen: dict[int, Path] = {}
     for directory in directories:
-        # Unlike Path.exists, this is False if the user may not see the directory.
+        # This is False if the user may not see the directory.
         there = next(path for path in (directory, *directory.parents) if os.path.exists(path))
         seen.setdefault(there.stat().st_dev, there)
     for device, there in seen.items():

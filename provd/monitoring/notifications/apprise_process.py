@@ -11,8 +11,7 @@ import resource
 import ssl
 import sys
 
-from apprise import Apprise, LogCapture, OverflowMode
-from urllib3.util import ssl_
+lazy from apprise import Apprise, LogCapture, OverflowMode
 
 SHORT_MESSAGE = 1000
 """A service with a lower limit, such as SMS, gets only the beginning. It may charge for each part."""
@@ -29,7 +28,9 @@ def main() -> None:
     system = ssl.get_default_verify_paths()
     if authorities := system.cafile or system.capath:
         os.environ.setdefault("REQUESTS_CA_BUNDLE", authorities)
-    ssl_.VERIFY_X509_STRICT = ssl.VERIFY_DEFAULT  # type: ignore[attr-defined]  # as in authorities.py
+    # As `system_context` does. apprise's libraries create their own contexts, with the flag from here.
+    for module in ("ssl", "_ssl"):
+        vars(sys.modules[module])["VERIFY_X509_STRICT"] = 0
     message = json.load(sys.stdin)
     resource.setrlimit(resource.RLIMIT_DATA, (MOST_MEMORY, MOST_MEMORY))
     services = Apprise()

@@ -19,6 +19,9 @@ def use_debian_authorities() -> None:
 def system_context() -> ssl.SSLContext:
     """Return a TLS client context that trusts the same servers as curl does on this machine."""
     context = ssl.create_default_context()
+    # OpenSSL ignores the variables in the image, where Python's program has a capability.
+    if directory := ssl.get_default_verify_paths().capath:
+        context.load_verify_locations(capath=directory)
     # The strict check refuses an authority without keyUsage, as `openssl req -x509` creates it.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     return context

@@ -286,7 +286,7 @@ def _read(directory: Path, overrides: Mapping[Architecture, str], complaints: li
     for name in sorted(names):
         path = directory / name
         try:
-            if not path.is_file():
+            if not exists(path) or not path.is_file():
                 continue
             size = path.stat().st_size
             content = path.read_bytes() if size <= LARGEST_LOADER else b""

@@ -94,6 +94,7 @@ class WebServer:
 class MailServer:
     port: int = field(factory=free_port)
     mails: queue.Queue[Any] = field(factory=queue.Queue)
+    tls: ssl.SSLContext | None = None
 
     async def handle_DATA(  # noqa: N802  # aiosmtpd calls it
         self, server: SMTP, session: Session, envelope: Envelope
@@ -106,7 +107,7 @@ class MailServer:
 
     @contextmanager
     def up(self) -> Iterator[None]:
-        controller = Controller(self, hostname="127.0.0.1", port=self.port)
+        controller = Controller(self, hostname="127.0.0.1", port=self.port, tls_context=self.tls)
         controller.start()
         try:
             yield

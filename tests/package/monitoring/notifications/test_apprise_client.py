@@ -5,7 +5,7 @@ import gzip
 import pytest
 from attrs import evolve
 
-from package.monitoring.notifications.receivers import WebServer
+from package.monitoring.notifications.receivers import MailServer, WebServer
 from provd.domain.errors import NotificationFailed
 from provd.domain.text.secrets import Secret
 from provd.monitoring.notifications.apprise_client import send
@@ -27,6 +27,16 @@ async def test_sends_only_to_servers_that_the_system_trusts(tmp_path, monkeypatc
         monkeypatch.setenv("SSL_CERT_FILE", str(authority))
         await send(url, TEST)
         assert (await ntfy.received()).json["title"] == TEST.title
+
+
+async def test_sends_mail_to_a_server_of_the_owners_authority(tmp_path, monkeypatch):
+    authority, certificate = signed_by_an_owner(tmp_path)
+    monkeypatch.setenv("SSL_CERT_FILE", str(authority))
+    mail = MailServer(tls=server_context(certificate))
+    with mail.up():
+        addresses = "from=provd@example.org&to=owner@example.org"
+        await send(Secret(f"mailtos://127.0.0.1:{mail.port}?{addresses}"), TEST)
+        assert (await mail.received())["Subject"] == TEST.title
 
 
 async def test_a_message_that_is_too_long_for_its_service_arrives_in_parts():
