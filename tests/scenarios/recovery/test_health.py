@@ -248,14 +248,14 @@ async def test_a_death_that_cannot_be_saved_is_shown_and_notified(tmp_path):
         with hook.up():
             await add_target("old")
             assert (await provd("settings", "test", "notify.old", config=world.lab.configuration)).status == 0
-            resource.prlimit(world.daemon.pid, resource.RLIMIT_FSIZE, (1, -1))
+            resource.prlimit(world.daemon.pid, resource.RLIMIT_FSIZE, (1, resource.RLIM_INFINITY))
             await world.power_off(machine)
             assert await news_of_node() == ("/old", Event.NODE_OFFLINE, "pve3")
             nodes, attention = await health(world, look=False)
             assert attention.keys() >= {"outdated", "offline"}
             assert nodes["pve3"]["status"] == (await world.host(host))["health"]["status"] == "offline"
 
-            resource.prlimit(world.daemon.pid, resource.RLIMIT_FSIZE, (-1, -1))
+            resource.prlimit(world.daemon.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
             found = await world.when(partial(health, world, look=False), lambda now: "outdated" not in now[1])
             assert found[0]["pve3"]["status"] == "offline"
             await until_notified(world, Event.NODE_OFFLINE)
