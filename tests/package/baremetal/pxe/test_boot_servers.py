@@ -1,11 +1,11 @@
 """How contacts with the boot servers are reported, and which base URL machines get."""
 
 import errno
+import os
 import socket
 from collections.abc import Callable
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from pathlib import Path
-from unittest.mock import patch
 
 import pytest
 import trio
@@ -220,12 +220,11 @@ async def test_follows_the_address(tmp_path: Path) -> None:
 
 def test_an_unreadable_ipxe_build_is_a_warning(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     """A hardened unit may hide the target of a link. The other builds are used."""
-    (tmp_path / "ipxe.efi").symlink_to(tmp_path / "boot" / "ipxe.efi")
+    (tmp_path / "ipxe.efi").symlink_to("ipxe.efi")  # Even root cannot follow this one.
     config = example_config(tmp_path)
     pxe = PxeSection(interface="lo", subnet=IPv4Network("127.0.0.0/8"), loader_dir=tmp_path)
-    with patch.object(Path, "is_file", side_effect=PermissionError(errno.EACCES, "Permission denied")):
-        boot = boot_servers.open_network_boot(evolve(config, pxe=pxe))
-    assert f"{tmp_path}/ipxe.efi cannot be read: Permission denied" in boot.loaders.complaints
+    boot = boot_servers.open_network_boot(evolve(config, pxe=pxe))
+    assert f"{tmp_path}/ipxe.efi cannot be read: {os.strerror(errno.ELOOP)}" in boot.loaders.complaints
     assert "ipxe.efi cannot be read" in caplog.text
 
 
