@@ -71,7 +71,8 @@ async def test_a_broken_source_blocks(tmp_path, client, method, sources):
     async with cluster_with(tmp_path, 3, nodes=2, trusted=client is SimulatedSession) as (world, _, [host]):
         await world.stop()
         world.configure(lambda document: document.setdefault("deadlines", {}).update(read="1m"))
-        async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
+        environ = {"PROVD_LIVE_PROGRAMS": str(world.lab.programs)}
+        async with open_parts(load_config(world.lab.configuration, {}), environ) as parts:
 
             async def unknown():
                 report, _ = await parts.provisioning.rebuild_starter.check(host["id"], RebuildRequest())
