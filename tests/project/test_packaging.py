@@ -46,6 +46,10 @@ def test_the_wheel_has_the_same_manual_as_the_other_installations():
     assert wanted.items() <= build["targets"]["wheel"]["force-include"].items()
 
 
+def test_all_programs_have_their_debian_package():
+    assert {"ipmitool", "ssh"} <= set(PACKAGES.values())
+
+
 def test_a_tagged_commit_becomes_a_release_that_depends_on_the_programs(tmp_path):
     """With a tag that is not annotated. Python, provd and its libraries are empty."""
     script = f"""

@@ -134,6 +134,12 @@ async def curl(*arguments: str) -> bytes:
 # --- what is answered ---
 
 
+async def test_serves_on_a_python_without_optional_constants(site, monkeypatch):
+    monkeypatch.delattr(socket, "TCP_NOTSENT_LOWAT", raising=False)
+    async with served(site) as (host, port):
+        assert await curl(f"http://{host}:{port}/{TOKEN}/mixed") == site.content["mixed"]
+
+
 @pytest.mark.parametrize("name", ["plain", "mixed", "bytes.only"])
 async def test_curl_gets_every_byte(site: Site, name: str) -> None:
     """Of files, composite files and plain bytes. HEAD has the same headers."""
