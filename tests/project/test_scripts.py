@@ -10,18 +10,11 @@ ROOT = Path(__file__).parents[2]
 
 
 @pytest.mark.skipif(shutil.which("shellcheck") is None, reason="shellcheck is not installed")
-def test_shellcheck_accepts_the_scripts_for_nodes():
-    scripts = [file for file in ROOT.glob("provd/**/*.sh") if "# shellcheck shell=" in file.read_text()]
-    assert scripts
-    done = subprocess.run(["shellcheck", *scripts], capture_output=True, text=True, check=False)
-    assert done.returncode == 0
-    assert done.stdout == ""
-
-
-@pytest.mark.skipif(shutil.which("shellcheck") is None, reason="shellcheck is not installed")
-def test_shellcheck_accepts_the_scripts_that_install_provd():
-    scripts = ["python.sh", "install.sh", "provd", "debian/build", "debian/postinst"]
-    command = ["shellcheck", "--external-sources", *(f"deploy/{name}" for name in scripts)]
+def test_shellcheck_accepts_the_scripts_for_nodes_and_those_that_install_provd():
+    for_nodes = [file for file in ROOT.glob("provd/**/*.sh") if "# shellcheck shell=" in file.read_text()]
+    assert for_nodes
+    installers = ["python.sh", "install.sh", "provd", "debian/build", "debian/postinst"]
+    command = ["shellcheck", "--external-sources", *for_nodes, *(f"deploy/{name}" for name in installers)]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     assert (done.returncode, done.stdout) == (0, "")
 

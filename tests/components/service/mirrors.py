@@ -121,16 +121,22 @@ def apt_source(release: str) -> str:
 
     def build(new: Path) -> None:
         with TemporaryDirectory() as directory:
-            sources, settings = Path(directory, "sources.list"), Path(directory, "release.conf")
-            sources.write_text(f"deb [signed-by={KEYRING}] http://deb.debian.org/debian {release} main\n")
-            settings.write_text(f'Dir::Etc::sourcelist "{sources}"; Dir::Etc::sourceparts "/dev/null";')
-            with patch.dict(os.environ, APT_CONFIG=str(settings)):
+            debian = f"deb [signed-by={KEYRING}] http://deb.debian.org/debian {release} main\n"
+            with patch.dict(os.environ, APT_CONFIG=apt_config(directory, debian)):
                 for package in amd64_packages.download(Path(directory), amd64_packages.PACKAGES):
                     shutil.move(package, new / package.name.replace("%", ""))
         run("sh", "-ec", f"cd {new}; {INDEX}")
 
     mirror = cached(f"apt-{release}-{digest(str(amd64_packages.PACKAGES))}", build)
     return f"deb [trusted=yes] file:{mirror} ./\n"
+
+
+def apt_config(directory: str, source: str) -> str:
+    """A file for APT_CONFIG in this directory, with which apt uses only this source."""
+    sources, settings = Path(directory, "only.list"), Path(directory, "only.conf")
+    sources.write_text(source)
+    settings.write_text(f'Dir::Etc::sourcelist "{sources}"; Dir::Etc::sourceparts "/dev/null";')
+    return str(settings)
 
 
 def digest(text: str) -> str:

@@ -31,12 +31,9 @@ esac
 def build_package(directory: Path, checkout: Path = CHECKOUT, **environ: str) -> Path:
     """From the local mirrors, with the live system of Debian 13."""
     with TemporaryDirectory() as scratch:
-        sources, settings = Path(scratch, "sources.list"), Path(scratch, "apt.conf")
-        sources.write_text(mirrors.apt_source("trixie"))
-        settings.write_text(f'Dir::Etc::sourcelist "{sources}"; Dir::Etc::sourceparts "/dev/null";')
         variables = mirrors.variables() | {
             "PATH": f"{CHECKOUT}/.venv-uv/bin:{os.environ['PATH']}",
-            "APT_CONFIG": str(settings),
+            "APT_CONFIG": mirrors.apt_config(scratch, mirrors.apt_source("trixie")),
             # xz is slow, and lintian refuses a package without compression.
             "DPKG_DEB_COMPRESSOR_TYPE": "gzip",
             "DPKG_DEB_COMPRESSOR_LEVEL": "1",

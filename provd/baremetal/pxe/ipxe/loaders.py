@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 from datetime import date
 from functools import cached_property
 from pathlib import Path
+from stat import S_ISREG
 
 from attrs import frozen
 
@@ -286,15 +287,17 @@ def _read(directory: Path, overrides: Mapping[Architecture, str], complaints: li
     for name in sorted(names):
         path = directory / name
         try:
-            if not exists(path) or not path.is_file():
+            status = path.stat()
+            if not S_ISREG(status.st_mode):
                 continue
-            size = path.stat().st_size
-            content = path.read_bytes() if size <= LARGEST_LOADER else b""
+            content = path.read_bytes() if status.st_size <= LARGEST_LOADER else b""
+        except FileNotFoundError, NotADirectoryError:
+            continue
         except OSError as exc:
             complaints.append(f"{path} cannot be read: {exc.strerror}")
             continue
         if not content:
-            complaints.append(f"{path} is not an iPXE build ({size} bytes)")
+            complaints.append(f"{path} is not an iPXE build ({status.st_size} bytes)")
             continue
         loader = identify(name, path, content)
         if loader is None:
