@@ -65,8 +65,6 @@ def main() -> int:
                 own_images=True,
                 cluster_name="homelab",
             )
-            with Cluster.open(made.cluster_dir).edit() as state:
-                state.profile = "pve92"  # the release of the lab's installer
             if not arguments.bare:
                 homelab.add_life(Cluster.open(made.cluster_dir))
                 guests.add(Cluster.open(made.cluster_dir))

@@ -22,6 +22,7 @@ from deploy.lab.cluster.node import served_certificate
 from deploy.lab.cluster.node.machine import Machine, install_pve_tools
 from deploy.lab.cluster.node.network import management_address
 from deploy.lab.cluster.node.tasks import log_migrations
+from deploy.lab.cluster.releases import DEFAULT_PROFILE
 from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.cluster.storage import contents, served_data, space, volume_files
 from deploy.lab.runtime import CAUSE, observer_of, true_time
@@ -46,7 +47,7 @@ class Cluster:
         ip: str = "",
         api_port: int = 0,
         root_password: str = "secret",
-        profile: str = "pve91",
+        profile: str = DEFAULT_PROFILE,
     ) -> Cluster:
         """Create a cluster with one online node, or a standalone machine with `name=None`. Without
         `first_node`, add nodes that are machines.
@@ -65,7 +66,7 @@ class Cluster:
 
     @classmethod
     def create_empty(
-        cls, directory: Path, *, name: str | None = None, api_port: int = 0, profile: str = "pve91"
+        cls, directory: Path, *, name: str | None = None, api_port: int = 0, profile: str = DEFAULT_PROFILE
     ) -> Cluster:
         """Create the lab's cluster directory without nodes.
 

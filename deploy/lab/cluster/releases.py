@@ -59,6 +59,7 @@ class Profile:
         return self._since("9.3")
 
 
+DEFAULT_PROFILE = "pve93"
 PROFILES = {
     "pve93": Profile(version="9.3.1", repoid="7c1e5a20d94b36f8"),
     "pve92": Profile(version="9.2.2", repoid="b9984c6d90a9f8b0"),

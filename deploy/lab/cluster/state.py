@@ -6,7 +6,7 @@ from typing import Any
 
 from attrs import Factory, asdict, define
 
-from deploy.lab.cluster.releases import PROFILES, Profile
+from deploy.lab.cluster.releases import DEFAULT_PROFILE, PROFILES, Profile
 from deploy.lab.cluster.versions import IMAGE, installed
 from deploy.lab.runtime import true_time
 
@@ -30,6 +30,7 @@ class Faults:
     inactive_storages: list[str] = Factory(list)  # pvestatd has not mounted them; any use would
     # By "node/storage": the Unix time until which the node cannot use it, as without an NFS export.
     failing_storages: dict[str, float] = Factory(dict)
+    only_nfs4: list[str] = Factory(list)  # servers that do not answer `showmount`
     qm_warns: bool = False  # before each reply, as with a role that has a privilege of release 8
     volumes_busy: bool = False  # `qm destroy` cannot remove the disks, and only warns
     addnode_errors: dict[str, str] = Factory(dict)  # "invalid corosync.conf", with these details
@@ -227,7 +228,7 @@ class ClusterState:
     """The whole state. `name` is None for a standalone machine."""
 
     name: str | None = "lab"
-    profile: str = "pve91"
+    profile: str = DEFAULT_PROFILE
     config_version: int = 1
     ring: int = 4  # corosync's Ring ID, which grows when a node connects or leaves
     expected_votes: int = 1

@@ -35,7 +35,6 @@ def add(cluster: Cluster) -> None:
             guest.mac = f"BC:24:11:00:00:{guest.vmid:02X}"
             guest.config = {"rootfs" if guest.type == "lxc" else "scsi0": DISKS[guest.vmid], "onboot": "1"}
         state.ha_resources.append(HaResource(sid="vm:110", node=MORTAL))
-        state.profile = "pve92"  # The release of the image. With an older one, each plan has a warning.
     _select(cluster)
 
 

@@ -80,7 +80,7 @@ class Nic:
 
 @frozen
 class PciFunction:
-    """A function of a PCI device. `driver` takes it, unless vfio-pci is told to."""
+    """A function of a PCI device. `driver` takes it, unless vfio-pci is told to, and loads first."""
 
     address: str
     pci_class: str
@@ -125,6 +125,7 @@ class Hardware:
     """False: the firmware starts the first of `disks`, if that has a boot loader."""
     secure_boot: bool = False
     gpus: tuple[PciFunction, ...] = ()
+    controllers: tuple[PciFunction, ...] = ()
     iommu: bool = True
     """Whether the firmware has it on."""
 

@@ -30,6 +30,7 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
     if hardware.uefi:
         write_file(root / SECURE_BOOT, "\6\0\0\0" + chr(hardware.secure_boot))
     write_file(root / "dev/kvm", "")
+    write_file(root / "proc/mounts", "")
     network = root / "sys/class/net"
     write_file(network / "lo/address", "00:00:00:00:00:00\n")
     pins = {**pins, **_pinned_names(root)}
@@ -70,12 +71,15 @@ def _write_pci(root: Path, hardware: Hardware) -> None:
     """The PCI devices with their drivers, and the IOMMU, which Proxmox's kernels turn on by default."""
     options = "".join(file.read_text() for file in root.glob("etc/modprobe.d/*.conf"))
     for_vfio = ",".join(re.findall(r"(?m)^options vfio.pci ids=(\S+)", options)).lower().split(",")
-    for function in (HOST_BRIDGE, *hardware.gpus):
+    for function in (HOST_BRIDGE, *hardware.gpus, *hardware.controllers):
         directory = root / "sys/bus/pci/devices" / function.address
         vendor, device = function.id.split(":")
         for name, value in (("class", function.pci_class), ("vendor", vendor), ("device", device)):
             write_file(directory / name, f"0x{value}\n")
-        driver = "vfio-pci" if function.id in for_vfio else function.driver
+        waits = not function.driver or f"softdep {function.driver} pre: vfio-pci" in options
+        driver = "vfio-pci" if function.id in for_vfio and waits else function.driver
+        write_file(directory / "modalias", f"pci:{function.id}\n")
+        write_file(root / f"run/modules/pci:{function.id}", f"{function.driver}\n" * bool(function.driver))
         write_file(
             directory / "uevent", f"DRIVER={driver}\n" * bool(driver) + f"PCI_ID={function.id.upper()}\n"
         )

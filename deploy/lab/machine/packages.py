@@ -41,7 +41,8 @@ list_versions() {{
 }}
 """
 
-# Debian has all packages except those that begin with no-such-. While the file `hold` exists, dpkg runs.
+# Debian has all packages except those that begin with no-such-, and bind9-dnsutils provides dnsutils.
+# While the file `hold` exists, dpkg runs.
 APT_GET = f"""\
 {kernels.INSTALL_KERNEL}offer="$PROVD_ROOT/{OFFER}"
 plan() {{
@@ -117,7 +118,10 @@ while [ $# -gt 0 ] && [ "$1" != install ]; do shift; done
 for name; do
     case "$name" in no-such-*) echo "E: Unable to locate package $name" >&2; exit 100;; esac
 done
-for name; do [ "$name" = install ] || : > "$name.list"; done
+for name; do
+    [ "$name" != dnsutils ] || {{ name=bind9-dnsutils && echo dnsutils >"$name.provides"; }}
+    [ "$name" = install ] || : > "$name.list"
+done
 """
 
 # A package on hold stays, and the other updates go on.

@@ -18,7 +18,6 @@ POWER = "run/initctl"
 _SILENT = (
     "update-initramfs",
     "grub-install",
-    "modprobe",
     "rmmod",
     "sysctl",
     "hostnamectl",
@@ -39,7 +38,6 @@ _SILENT = (
     "modinfo",
     "apt",
     "service",
-    "pvesubscription",
     "debconf-set-selections",
 )
 # From psmisc, which Proxmox VE does not install.
@@ -56,6 +54,16 @@ _UDEVADM = """\
 for word; do
     case "$word" in --name=*|--path=*) cat "$PROVD_ROOT/run/udev/${word##*/}";; esac
 done
+"""
+_MODPROBE = """\
+for alias; do :; done
+case "$*" in *--resolve-alias*) cat "$PROVD_ROOT/run/modules/$alias";; esac
+"""
+_PVESUBSCRIPTION = """\
+case "$1" in
+    set) echo "$2" >"$PROVD_ROOT/etc/subscription";;
+    get) [ ! -e "$PROVD_ROOT/etc/subscription" ] || sed 's/^/key: /' "$PROVD_ROOT/etc/subscription";;
+esac
 """
 _FINDMNT = """\
 on_zfs() { grep -qs root=ZFS= "$PROVD_ROOT/etc/kernel/cmdline"; }
@@ -78,6 +86,7 @@ _DPKG_QUERY = f"""\
         cd "$PROVD_ROOT/var/lib/dpkg/info" || exit
         for file in *; do [ ! -e "$file" ] || echo "${{file%.list}}"; done
         exit;;
+    *Provides*) cat "$PROVD_ROOT"/var/lib/dpkg/info/*.provides 2>/dev/null | sed 's/^/installed, /'; exit;;
 esac
 for name; do :; done
 [ -e "$PROVD_ROOT/var/lib/dpkg/info/$name.list" ] && printf installed && exit
@@ -131,6 +140,15 @@ _ZFS = """\
 case "$*" in "list "*"snapshot "* | "list "*logicalreferenced | "rename "*@*)
     exec "$PROVD_ROOT/usr/local/bin/zfs-snapshots" "$@";;
 esac
+# Only a pool that Proxmox VE has created has a list of its datasets.
+for last; do :; done
+for disk in "$PROVD_ROOT"/../disks/*; do
+    [ -e "$disk/datasets" ] && [ "$(cat "$disk/name")" = "${last%%/*}" ] || continue
+    case "$*" in
+        "create "*) echo "$last" >>"$disk/datasets";;
+        "list $last") grep -qxF "$last" "$disk/datasets" || exit;;
+    esac
+done
 case "$*" in "get "*encryption*) printf 'encryption\\toff\\n';; esac
 """
 _VGS = """\
@@ -208,6 +226,8 @@ def install_programs(root: Path) -> None:
     bodies["efibootmgr"] = _EFIBOOTMGR
     bodies["timedatectl"] = clock.TIMEDATECTL
     bodies["udevadm"] = _UDEVADM
+    bodies["modprobe"] = _MODPROBE
+    bodies["pvesubscription"] = _PVESUBSCRIPTION
     bodies |= {
         "zpool": _ZPOOL,
         "zfs": _ZFS,

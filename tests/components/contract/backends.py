@@ -104,6 +104,7 @@ async def simulated(directory, profile):
     with cluster.edit() as state:
         for node in state.nodes.values():
             node.online = True
+        state.faults.only_nfs4 = [nodes[2].address]
         state.storages = [
             Storage(storage="local", content=everything),
             Storage(storage="tank", type="zfspool"),

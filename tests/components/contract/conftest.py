@@ -7,7 +7,7 @@ import pytest
 
 from components.contract import backends
 from components.contract.scratch import open_scratch
-from deploy.lab.cluster.releases import PROFILES
+from deploy.lab.cluster.releases import DEFAULT_PROFILE, PROFILES
 
 REAL = os.environ.get("PROVD_CONTRACT")
 RELEASES = [name for name in PROFILES if name.startswith("pve")]
@@ -24,7 +24,7 @@ def backend(request, tmp_path):
         return backends.real(Path(REAL))
     is_repeated = "each_release" in request.fixturenames
     return backends.simulated(
-        tmp_path, request.node.callspec.params["each_release"] if is_repeated else "pve92"
+        tmp_path, request.node.callspec.params["each_release"] if is_repeated else DEFAULT_PROFILE
     )
 
 

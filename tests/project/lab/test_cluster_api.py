@@ -66,7 +66,7 @@ async def test_response_format(lab: Lab) -> None:
     """JSON with `data`, the server header of Proxmox, and a persistent connection."""
     async with lab.client(token=f"{AUDITOR}={SECRET}") as client:
         answer = await client.get("/version")
-        assert answer.json() == {"data": {"version": "9.1.4", "release": "9.1", "repoid": "5ac30304265fbd8e"}}
+        assert answer.json() == {"data": {"version": "9.3.1", "release": "9.3", "repoid": "7c1e5a20d94b36f8"}}
         assert answer.headers["server"] == "pve-api-daemon/3.0"
         assert answer.headers["content-type"] == "application/json;charset=UTF-8"
         assert answer.headers["cache-control"] == "max-age=0"
@@ -477,13 +477,12 @@ async def test_two_links_need_two_addresses(lab: Lab) -> None:
 
 
 async def test_high_availability(lab: Lab) -> None:
-    """Without resources only the quorum entry. Otherwise also master, managers and services."""
-    assert [row["type"] for row in await data(lab, "/cluster/ha/status/current")] == ["quorum"]
+    """Without resources only quorum and fencing. Otherwise also master, managers and services."""
+    assert [row["type"] for row in await data(lab, "/cluster/ha/status/current")] == ["quorum", "fencing"]
     assert await data(lab, "/cluster/ha/resources") == []
     with lab.cluster.edit() as state:
         state.ha_resources = [HaResource(sid="vm:100", node="pve1")]
         state.ha_maintenance = ["pve1"]
-        state.profile = "pve92"
     rows = await data(lab, "/cluster/ha/status/current")
     assert [row["type"] for row in rows] == ["quorum", "fencing", "master", "lrm", "service"]
     assert (await data(lab, "/cluster/ha/resources"))[0]["sid"] == "vm:100"

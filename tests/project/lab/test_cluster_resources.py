@@ -136,7 +136,7 @@ async def test_releases(lab: Lab) -> None:
     lab.cluster.add_cluster_node("pve3", "127.77.0.3", online=False)
     with lab.cluster.edit() as state:
         state.nodes["pve2"].profile = "pve84"
-    assert (await get(lab, "/version"))["version"] == "9.1.4"
+    assert (await get(lab, "/version"))["version"] == "9.3.1"
     assert (await get(lab, "/nodes/pve2/version"))["version"] == "8.4.14"
     assert await get(lab, "/nodes/pve3/version") == (595, "No route to host")
 

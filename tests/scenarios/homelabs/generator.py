@@ -67,7 +67,7 @@ class Guest:
 @frozen(kw_only=True)
 class Homelab:
     nodes: tuple[str, ...]
-    release: str = "pve92"
+    release: str = "pve93"
     vlan: str = ""
     other_ssh_port: bool = False
     qdevice: str = ""

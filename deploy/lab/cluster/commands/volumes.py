@@ -130,14 +130,21 @@ def pvesm(machine: Machine, words: list[str]) -> int:
             storage = find_storage(state := cluster.read(), node, options["storage"])
             total = space.total(state, node, storage) >> 10
             free = space.free(state, node, storage) >> 10
+            status = "active"
+            point = storage.options.get("is_mountpoint", "")
+            if point.startswith("/") and f" {point} " not in machine.path("/proc/mounts").read_text():
+                status = "inactive"
+                print(f"directory is expected to be a mount point but is not mounted: '{point}'")
             print("Name Type Status Total Used Available %")
-            print(
-                storage.storage, storage.type, "active", total, total - free, free, f"{1 - free / total:.2%}"
-            )
+            print(storage.storage, storage.type, status, total, total - free, free, f"{1 - free / total:.2%}")
         case ["add", kind, name]:
             with changing(machine) as state:
                 if any(storage.storage == name for storage in state.storages):
                     raise Refused(f"create storage failed: storage ID '{name}' already defined")
+                if options.get("server") in state.faults.only_nfs4 and "vers=4" not in options.get(
+                    "options", ""
+                ):
+                    raise Refused(f"create storage failed: storage '{name}' is not online")
                 state.storages.append(Storage(storage=name, type=kind, shared=kind == "nfs"))
                 _configure(state.storages[-1], options)
         case ["set", name]:
