@@ -1,6 +1,7 @@
 """Reads a YAML file. One `ConfigError` lists all problems, each with file, line, key and reason."""
 
 from collections.abc import Iterable
+from itertools import chain, pairwise
 from pathlib import Path
 from typing import IO
 
@@ -28,6 +29,10 @@ ADVICE = {
     "cannot start any token": "remove it, or put the text in quotes",
 }
 """Advice to add to a syntax error, by words in PyYAML's message."""
+SPLIT_BY_COMMA = (
+    "has a comma in a value with =, where YAML would split it. Put that value in quotes, or a space after "
+    "the comma if it separates two values"
+)
 
 
 @frozen
@@ -138,11 +143,13 @@ class Document:
             raise self.broken(self.line(path), "is nested too deep")
         if isinstance(node, yaml.MappingNode):
             values = self.mapping(node, path)
+            self.check_commas(chain.from_iterable(node.value), path)
             is_word = node.flow_style and list(values.values()) == [None] and node.value[0][1].value == ""
             return WordInBraces(values) if is_word else values
         if isinstance(node, yaml.SequenceNode):
             items = list(enumerate(node.value))
             self.lines.update({(*path, number): item.start_mark.line + 1 for number, item in items})
+            self.check_commas(node.value, path)
             return [self.value(item, (*path, number)) for number, item in items]
         assert isinstance(node, yaml.ScalarNode)
         if node.tag == _NULL:
@@ -156,6 +163,13 @@ class Document:
             raise self.broken(self.line(path), "has half of a surrogate pair") from exc
         # A block after > or | ends with a line break that nobody means.
         return text.rstrip("\n") if node.style in (">", "|") else text
+
+    def check_commas(self, nodes: Iterable[yaml.Node], path: KeyPath) -> None:
+        """Add a problem for each comma without a space that ends an unquoted `NAME=VALUE`."""
+        for node, following in pairwise(nodes):
+            is_setting = isinstance(node, yaml.ScalarNode) and node.style is None and "=" in node.value
+            if is_setting and following.start_mark.index == node.end_mark.index + len(","):
+                self.problems.append(Problem(node.end_mark.line + 1, path, SPLIT_BY_COMMA))
 
     def line(self, path: KeyPath) -> int:
         """Return the line of the key, or of the nearest enclosing key in the file."""
