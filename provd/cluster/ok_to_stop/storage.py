@@ -11,6 +11,7 @@ from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest
 from provd.domain.failures import NoAnswer
+from provd.domain.guests.infrastructure_guests import NAME_THE_SERVER
 from provd.domain.text.wording import capitalized, listed
 
 NAME = "storage"
@@ -71,6 +72,8 @@ def storage(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     if unread := _unread(facts):
         message = f"provd could not read which guests depend on the storage of {facts.name}."
         return unknown(NAME, message, unread, "Run `provd cluster check`, and check again.")
+    if doubts := [check for share in every if (check := _unknown_type(places, plan, share)) is not None]:
+        return _merged(doubts)
     notes = [_note(places, plan, share) for share in gone]
     has_stopping = any(guest.status != "stopped" for guest in facts.guests if guest.vmid in stopping)
     if has_stopping or facts.view is None:
@@ -127,6 +130,32 @@ def _problem(places: Places, plan: GuestPlan, share: ProvidedStorage) -> Check |
             NAME, f"{outcome} provd needs its SSH key to list the guests that use it.", advice=advice
         )
     return None
+
+
+def _unknown_type(places: Places, plan: GuestPlan, share: ProvidedStorage) -> Check | None:
+    """Return a blocking check if a guest that stops may serve running guests through a type that provd does
+    not know. Otherwise None.
+    """
+    running = {guest.vmid: guest for guest in plan.stopping if guest.status != "stopped"}
+    uses = [use for use in share.uses if use.is_open and use.storage in places.storages]
+    if not share.place.unknown_server or not uses:
+        return None
+    storage = places.storages[uses[0].storage]
+    below = places.storages.get(storage.base, storage)
+    users = [use.guest for use in uses if use.guest.vmid not in running]
+    # A guest cannot serve its own disks.
+    suspects = places.infrastructure_guests.may_serve_storage(
+        running.keys() - {use.guest.vmid for use in uses}
+    )
+    if not (below.hides_server and users and suspects):
+        return None
+    labels = listed([running[vmid].label for vmid in sorted(suspects)])
+    return unknown(
+        NAME,
+        f"provd does not know the type {below.kind}, so it cannot tell whether {share.title} stops with "
+        f"{labels}. These guests use it: {_placed(users)}.",
+        advice=NAME_THE_SERVER.format(storage=storage.id),
+    )
 
 
 def _is_lost(places: Places, plan: GuestPlan, place: Dependency) -> bool:

@@ -10,7 +10,7 @@ from collections.abc import Collection
 from attrs import evolve, frozen
 
 from provd.cluster.storage.layout import ClusterLayout, NodeLayout
-from provd.domain.cluster.cluster import Storage
+from provd.domain.cluster.cluster import BLOCK_TARGETS, Storage
 from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, content
 from provd.domain.disks.file_systems import is_shared_without_server
 from provd.domain.disks.names import whole_disk
@@ -39,7 +39,7 @@ class Location:
     may_be_shared: bool = False
     """It is marked as shared, so its disk may belong to a SAN. `survives` takes it for a local one."""
     targets: tuple[Location, ...] = ()
-    """The iSCSI targets that it may be on. With multipath, a volume group does not name its own."""
+    """The iSCSI or NVMe targets that it may be on. With multipath, a volume group does not name its own."""
     exported_by: frozenset[str] = frozenset()
     """The node that is its file server, and those that pass its share on, in lower case."""
     guests: tuple[int, ...] = ()
@@ -68,8 +68,14 @@ def locate(volume: str, node: str, layout: ClusterLayout) -> Location:
         return locate_server(storage, node, layout)
     found = _without_server(storage, volume, node, layout)
     # The owner can name the server of any storage.
-    named = locate_server(storage, node, layout).guests if layout.infrastructure_guests.corrections else ()
-    return evolve(found, guests=named) if named else found
+    if not (layout.infrastructure_guests.corrections or storage.hides_server):
+        return found
+    named = locate_server(storage, node, layout)
+    return evolve(
+        found,
+        guests=named.guests or found.guests,
+        unknown_server=named.unknown_server or found.unknown_server,
+    )
 
 
 def backups_in(storage: str) -> str:
@@ -79,8 +85,11 @@ def backups_in(storage: str) -> str:
 
 def locate_server(storage: Storage, node: str, layout: ClusterLayout, hops: int = 0) -> Location:
     """Return where a storage is that names its server, or is on top of such a storage."""
-    export = layout.storages.get(storage.base, storage).export
-    return locate_service(of_storage(storage, layout.storages), export, node, layout, hops)
+    below = layout.storages.get(storage.base, storage)
+    found = locate_service(of_storage(storage, layout.storages), below.export, node, layout, hops)
+    if below.hides_server and not found.guests:
+        return evolve(found, unknown_server=f"the server of the type {below.kind}")
+    return found
 
 
 def locate_service(
@@ -136,7 +145,7 @@ def _without_server(storage: Storage, volume: str, node: str, layout: ClusterLay
     found = _of_device(f"/dev/{storage.pool}/", node, own)
     if storage.kind == "lvmthin" or not storage.shared:
         return found
-    targets = (target for target in layout.storages.values() if target.kind == "iscsi")
+    targets = (target for target in layout.storages.values() if target.kind in BLOCK_TARGETS)
     return evolve(
         found,
         may_be_shared=storage.pool != "pve",

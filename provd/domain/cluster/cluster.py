@@ -255,6 +255,15 @@ class HaRule:
         )
 
 
+_LOCAL_TYPES = frozenset({"dir", "btrfs", "lvm", "lvmthin", "zfspool"})
+BLOCK_TARGETS = frozenset({"iscsi", "nvmeof"})
+"""The storage types whose disks appear on the node, so that a volume group can be on them."""
+CANNOT_ALLOCATE = BLOCK_TARGETS | {"iscsidirect", "esxi"}
+"""The storage types in which Proxmox VE creates no volume."""
+SHARED_TYPES = CANNOT_ALLOCATE | {"nfs", "cifs", "glusterfs", "cephfs", "rbd", "zfs", "pbs"}
+"""The storage types that are shared by all nodes, even if not marked as shared."""
+
+
 @frozen(kw_only=True)
 class Storage:
     id: str
@@ -267,7 +276,7 @@ class Storage:
     disabled: bool = False
     content: tuple[str, ...] = ()
     server: str = ""
-    """The name or address of its file server, backup server or iSCSI portal."""
+    """The name or address of its file server, backup server or first portal."""
     export: str = ""
     """What that server offers: a path, `smb:SHARE` or `pbs:DATASTORE`."""
     base: str = ""
@@ -279,6 +288,16 @@ class Storage:
     path: str = ""
     directories: Mapping[str, str] = frozendict()
     """The directories below `path` that have other names than usual, by content."""
+    options: str = ""
+    """The mount options of an NFS export."""
+    sparse: bool = False
+    has_mount_point: bool = False
+    """Whether it is a directory that Proxmox VE only uses while a certain file system is mounted."""
+
+    @property
+    def hides_server(self) -> bool:
+        """Whether it has a type of which provd cannot tell where the data is, such as that of a plugin."""
+        return self.kind not in _LOCAL_TYPES | SHARED_TYPES and not self.server
 
     @property
     def is_directory(self) -> bool:

@@ -141,6 +141,13 @@ class KnownGuest:
         return RoleEvidence.NAME if service.label and service.label == self.name.lower() else None
 
 
+NAME_THE_SERVER = (
+    "If a guest serves it, run `provd cluster servers add VMID storage --storage {storage}`. Otherwise run "
+    "`provd cluster servers deny VMID storage` for each."
+)
+"""The advice for a storage of an unknown type."""
+
+
 @frozen(kw_only=True)
 class Correction:
     """The owner's statement that a guest has a role or, with `is_denied`, does not have it."""
@@ -302,6 +309,10 @@ class InfrastructureGuests:
             and not any(map(canonical_ip, known))
             and not self._is_denied(vmid, role)
         }
+
+    def may_serve_storage(self, vmids: Iterable[int]) -> set[int]:
+        """Return those of the guests of which the owner has not denied that they serve a storage."""
+        return {vmid for vmid in vmids if not self._is_denied(vmid, InfrastructureRole.STORAGE)}
 
     def completed(self, service: Service) -> Service:
         """Return the service with missing IP and MAC addresses filled in from earlier observations.

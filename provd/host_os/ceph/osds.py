@@ -5,7 +5,7 @@ again. The OSDs stay on their disks, and Ceph does not move their data meanwhile
 """
 
 import json
-from collections.abc import Awaitable, Callable, Collection, Sequence
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 
 from cattrs import BaseValidationError, structure
 
@@ -14,8 +14,11 @@ from provd.host_os.scripts import Run, cause, run_script
 from provd.host_os.sources import set_sources
 from provd.proxmox.ssh.shell import shell
 
-RELEASES = {8: ("quincy", "reef", "squid"), 9: ("squid", "tentacle")}
-"""The releases of Ceph for each major release of Proxmox VE (pve-manager 9.2, Ceph/Releases.pm)."""
+RELEASES: Mapping[int, tuple[str, ...]] = {
+    8: ("quincy", "reef", "squid"),
+    9: ("squid", "tentacle", "umbrella"),
+}
+"""The releases of Ceph for each major release of Proxmox VE (pve-manager 9.3, Ceph/Releases.pm)."""
 
 # `ceph` waits for ever if no monitor or manager answers. `find_osds NODE` sets $osds; Ceph answers ENOENT for
 # a node that never had one.

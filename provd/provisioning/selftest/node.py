@@ -8,6 +8,7 @@ from ipaddress import IPv4Interface
 
 from attrs import frozen
 
+from provd.domain.cluster.cluster import CANNOT_ALLOCATE
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
@@ -15,8 +16,6 @@ from provd.proxmox.read.node.firmware import FIRMWARE, FirmwareState, parse_firm
 from provd.proxmox.ssh.shell import shell
 
 _NODE = files(__package__).joinpath("node.sh").read_text()
-
-_CANNOT_ALLOCATE = ("iscsi", "iscsidirect")
 
 
 @frozen
@@ -88,7 +87,7 @@ def _storages(text: str, node: str) -> list[StorageSpace]:
             for row in json.loads(text)
             if (row.get("type"), row.get("node"), row.get("status")) == ("storage", node, "available")
             and takes_disks_of("qemu", row.get("content", ""))
-            and row.get("plugintype") not in _CANNOT_ALLOCATE
+            and row.get("plugintype") not in CANNOT_ALLOCATE
         ]
     except (ValueError, TypeError, KeyError, AttributeError) as exc:
         raise ClusterFailed("provd does not understand its list of storages") from exc

@@ -119,7 +119,6 @@ class StoredGuest:
 class StorageDefinition(StorageSettings):
     """A row of `/storage`, or an entry of a saved storage.cfg."""
 
-    sparse: int = 0
     namespace: str = ""
     encryption_key: str = ""
     """The fingerprint of the key."""

@@ -7,6 +7,7 @@ from attrs import evolve, frozen
 from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.cluster.guests.restore_volumes.sizes import planned_space
 from provd.cluster.guests.restore_volumes.slots import is_cloud_init
+from provd.domain.cluster.cluster import CANNOT_ALLOCATE
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.guests.condition import Backup, MissingRoom, Place
@@ -19,8 +20,6 @@ from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.rescue import missing_devices
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provd.recovery.rescue.sources import ReachableSource
-
-_CREATE_NO_VOLUMES = ("iscsi", "iscsidirect", "esxi")
 
 
 @frozen(kw_only=True)
@@ -249,7 +248,7 @@ def _storages(facts: RescueFacts, affected: AffectedGuest, disk: Volume, node: s
     return [
         name
         for name in names
-        if facts.is_active(node, name) and facts.storages[name].type not in _CREATE_NO_VOLUMES
+        if facts.is_active(node, name) and facts.storages[name].type not in CANNOT_ALLOCATE
     ]
 
 

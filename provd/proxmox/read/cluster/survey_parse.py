@@ -14,6 +14,7 @@ from attrs import frozen
 
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.cluster.cluster import (
+    SHARED_TYPES,
     Cluster,
     Guest,
     HaRule,
@@ -27,11 +28,6 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import IPAddress
 from provd.proxmox.api.client import ClusterStatus, ConfigNode
 from provd.proxmox.api.responses import parse, parse_line, parse_rows, rows, unexpected
-
-SHARED = frozenset(
-    {"nfs", "cifs", "glusterfs", "cephfs", "rbd", "iscsi", "iscsidirect", "zfs", "pbs", "esxi"}
-)
-"""Storage types that are shared by all nodes, even if not marked as shared."""
 
 CONSOLES = frozenset({"vncproxy", "vncshell", "spiceproxy", "spiceshell", "termproxy"})
 """Tasks that last as long as somebody keeps a window open."""
@@ -163,6 +159,7 @@ class StorageSettings:
     server2: str = ""
     """The server that takes over when `server` fails."""
     portal: str = ""
+    portals: str = ""
     export: str = ""
     share: str = ""
     datastore: str = ""
@@ -172,20 +169,24 @@ class StorageSettings:
     thinpool: str = ""
     path: str = ""
     content_dirs: ContentDirs = ""
+    options: str = ""
+    sparse: int = 0
+    is_mountpoint: str = ""
+    """A path, or a boolean that stands for `path`."""
 
     def parsed(self) -> Storage:
-        """Convert the row to a `Storage`. It is shared if it has the flag or a type in `SHARED`.
+        """Convert the row to a `Storage`. It is shared if it has the flag or a type in `SHARED_TYPES`.
 
         A storage with a second server gets no `server`, because it does not depend on one alone.
         """
-        portal = re.sub(r"^(\[.*\]|[^:]*):\d+$", r"\1", self.portal)
+        portal = re.sub(r"^(\[.*\]|[^:]*):\d+$", r"\1", self.portal or "".join(_listed(self.portals)[:1]))
         share = self.share and f"smb:{self.share}"
         datastore = self.datastore and f"pbs:{self.datastore}"
         return Storage(
             id=self.storage,
             kind=self.type,
             nodes=_listed(self.nodes),
-            shared=bool(self.shared) or self.type in SHARED,
+            shared=bool(self.shared) or self.type in SHARED_TYPES,
             disabled=bool(self.disable),
             content=_listed(self.content),
             server="" if self.server2 else (self.server or portal).strip("[]"),
@@ -195,6 +196,9 @@ class StorageSettings:
             thinpool=self.thinpool,
             path=self.path.rstrip("/"),
             directories=dict(re.findall(r"(\w+)=/?([^,]+)", self.content_dirs)),
+            options=self.options if self.type == "nfs" else "",
+            sparse=bool(self.sparse),
+            has_mount_point=self.is_mountpoint.lower() not in ("", "0", "no", "off", "false"),
         )
 
 

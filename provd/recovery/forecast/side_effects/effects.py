@@ -16,7 +16,7 @@ from provd.recovery.forecast.side_effects.own_service import (
     of_own_replica,
     of_provd,
 )
-from provd.recovery.forecast.side_effects.unknown_servers import of_hidden_servers
+from provd.recovery.forecast.side_effects.unknown_servers import of_hidden_servers, of_unknown_types
 
 
 def what_else_stops(
@@ -48,6 +48,8 @@ def what_else_stops(
     yield from of_network(downtime)
     yield from _of_downloads(death, downtime, guests)
     yield from of_hidden_servers(downtime, guests.values())
+    storages = {name: storage.parsed() for name, storage in death.today.storages.items()}
+    yield from of_unknown_types(downtime, guests.values(), storages)
     if own is None:
         return
     yield from of_provd(own, downtime)

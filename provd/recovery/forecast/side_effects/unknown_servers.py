@@ -1,9 +1,11 @@
 """The storages on which a forecast counts, although their server may be a guest that stops."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 
-from provd.domain.guests.infrastructure_guests import NETWORK, Service
+from provd.domain.cluster.cluster import Storage
+from provd.domain.guests.infrastructure_guests import NAME_THE_SERVER, NETWORK, Service
 from provd.domain.recovery.forecast.result import Effect, GuestForecast, Severity
+from provd.proxmox.read.node.services import of_storage
 from provd.recovery.forecast.side_effects.downtime import Downtime
 
 
@@ -29,6 +31,30 @@ def of_hidden_servers(downtime: Downtime, guests: Collection[GuestForecast]) -> 
                 f"{downtime.node}: it knows no IP address of {downtime.names(suspects)}.",
                 advice=f"If one of them is that server, run `provd cluster servers add VMID {role} "
                 f"--address {address}`. Otherwise run `provd cluster servers deny VMID {role}` for each.",
+                href="/cluster#servers",
+                guests=clients,
+            )
+
+
+def of_unknown_types(
+    downtime: Downtime, guests: Collection[GuestForecast], storages: Mapping[str, Storage]
+) -> Iterator[Effect]:
+    """Yield a warning for each storage of an unknown type that a guest which stops might serve."""
+    servers = downtime.infrastructure_guests
+    for storage in storages.values():
+        below = storages.get(storage.base, storage)
+        service = of_storage(storage, storages)
+        if not below.hides_server or servers.guests_at(service):
+            continue
+        clients = tuple(guest.vmid for guest in guests if _uses(guest, service))
+        suspects = servers.may_serve_storage((downtime.off & servers.candidates.keys()) - {*clients})
+        if clients and suspects:
+            yield Effect(
+                name="hidden server",
+                severity=Severity.UNKNOWN,
+                message=f"provd counts on the storage {storage.id}, but does not know its type "
+                f"{below.kind}. It may stop with {downtime.names(suspects)}.",
+                advice=NAME_THE_SERVER.format(storage=storage.id),
                 href="/cluster#servers",
                 guests=clients,
             )

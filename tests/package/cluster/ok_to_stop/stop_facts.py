@@ -70,6 +70,10 @@ STORAGES = {
     "smb": {"type": "cifs", "server": "PVE3.home.arpa", "share": "vms"},
     "lun": {"type": "iscsi", "portal": "10.0.0.3:3260"},
     "on-lun": {"type": "lvm", "vgname": "x", "shared": 1, "base": "lun:0.0.1.scsi-1"},
+    "fabric": {"type": "nvmeof", "portals": "10.0.0.60:4420,[fd00::60]"},
+    "on-fabric": {"type": "lvm", "vgname": "y", "shared": 1, "base": "fabric:nvme-eui.1"},
+    "plugin": {"type": "truenasplugin", "shared": 1},
+    "on-plugin": {"type": "lvm", "vgname": "z", "shared": 1, "base": "plugin:1"},
     "vm-by-mac": {"type": "nfs", "server": "10.0.0.60", "export": "/a"},
     "vm-by-address": {"type": "nfs", "server": "10.5.0.60", "export": "/a"},
     "vm-by-name": {"type": "nfs", "server": "truenas.lan", "export": "/a"},
@@ -132,7 +136,7 @@ def read(tmp_path):
             *more,
             *backups,
         }
-        used |= {"lun"} if "on-lun" in used else set()
+        used |= {name.removeprefix("on-") for name in used}
         rows = [{"storage": name, **STORAGES[name]} for name in used - {""}]
         storages = parse_storages(
             [row | {"content": "backup"} if row["storage"] in backups else row for row in rows], "a test"

@@ -1,5 +1,7 @@
 """Where guests really have their data: from the answers of the API and of view.sh to the checks."""
 
+from functools import partial
+
 import pytest
 from attrs import evolve
 
@@ -20,6 +22,7 @@ from package.provisioning.preflight.rebuild_facts import cluster
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.ok_to_stop import conditions
 from provd.cluster.ok_to_stop.replies import parse_view, view_command
+from provd.cluster.ok_to_stop.storage import storage as check_storage
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain import checks
 from provd.domain.baremetal.identity import Identity
@@ -27,6 +30,7 @@ from provd.domain.checks import Result
 from provd.domain.cluster.cluster import HaService, Task
 from provd.domain.errors import ClusterFailed
 from provd.domain.failures import NoAnswer
+from provd.domain.guests.infrastructure_guests import Correction, InfrastructureGuests, InfrastructureRole
 from provd.domain.operations import Safeguards
 
 
@@ -116,6 +120,35 @@ async def test_a_mapped_directory_only_ties_a_guest_if_it_would_be_lost(read):
 async def test_a_shared_volume_group_may_be_on_a_target_of_the_node(read):
     facts = await read(RESTART, guest(100, disk("san"), on="pve1"), more={"lun"})
     assert blocked(RESTART, facts) == {"storage": {100}}
+
+
+NAS_IN_A_CONTAINER = guest(
+    139, f"net0: name=eth0,hwaddr={MAC}", "rootfs: nas:139/vm-139-disk-0.raw", kind="lxc"
+)
+
+
+@pytest.mark.parametrize("storage", ["fabric", "on-fabric"])
+async def test_a_guest_that_serves_nvme_over_fabrics_does_not_stop_under_its_users(read, storage):
+    facts = await read(RESTART, NAS_IN_A_CONTAINER, guest(100, disk(storage), on="pve1"))
+    assert blocked(RESTART, facts) == {"storage": {100}}
+
+
+@pytest.mark.parametrize("storage", ["plugin", "on-plugin"])
+async def test_a_storage_of_an_unknown_type_may_depend_on_each_guest_that_stops(read, storage):
+    async def result(*corrections, user="running"):
+        facts = await read(
+            RESTART,
+            NAS_IN_A_CONTAINER,
+            guest(100, disk(storage), on="pve1", status=user),
+            infrastructure_guests=InfrastructureGuests(corrections=corrections),
+        )
+        return check_storage(RESTART, facts).result
+
+    named = partial(Correction, vmid=139, role=InfrastructureRole.STORAGE)
+    assert await result() is Result.UNKNOWN
+    assert await result(named(storage=storage)) is Result.BLOCKED
+    assert await result(named(is_denied=True)) is Result.WARNING
+    assert await result(user="stopped") is Result.WARNING
 
 
 async def test_a_shared_volume_group_may_be_on_a_disk_that_could_not_be_read(read):

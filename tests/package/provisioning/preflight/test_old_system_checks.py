@@ -86,6 +86,11 @@ def with_ceph(**changes):
     return with_facts(READ, risks=evolve(Risks(ceph_services={"osd"}, ceph_release="squid"), **changes))
 
 
+def with_newer_ceph(release_of_node):
+    facts = with_ceph(ceph_release="vampire")
+    return evolve(facts, survey=evolve(facts.survey, releases={"pve3": release_of_node}))
+
+
 @pytest.mark.parametrize(
     ("name", "facts", "result"),
     [
@@ -105,6 +110,9 @@ def with_ceph(**changes):
         ("ceph packages", with_ceph(ceph_enterprise=None), Result.UNKNOWN),
         ("ceph packages", evolve(with_ceph(ceph_enterprise=None), profile=SUBSCRIBED), Result.OK),
         ("ceph packages", with_ceph(ceph_release="reef"), "final"),
+        ("ceph packages", with_ceph(ceph_release="umbrella"), Result.OK),
+        ("ceph packages", with_newer_ceph("9.4.1"), Result.OK),
+        ("ceph packages", with_newer_ceph("10.0.3"), Result.UNKNOWN),
         ("ceph packages", with_facts(with_ceph(ceph_release="reef"), image="8.4-1"), Result.OK),
         ("ceph packages", with_facts(with_ceph(), image="10.0-1"), Result.UNKNOWN),
         ("ceph packages", with_ceph(ceph_enterprise=True), "final"),

@@ -54,9 +54,10 @@ async def test_no_rescue_is_promised_from_a_ceph_that_may_stop(site):
 
 
 @pytest.mark.parametrize(("portal", "expected"), [(SERVER, "none unknown"), ("10.0.0.50", "rescue shared")])
-async def test_a_volume_group_may_be_on_the_iscsi_target_of_a_guest(site, portal, expected):
+@pytest.mark.parametrize(("kind", "key"), [("iscsi", "portal"), ("nvmeof", "portals")])
+async def test_a_volume_group_may_be_on_the_target_of_a_guest(site, kind, key, portal, expected):
     file_server_with_controller(site)
-    site.storages["target"] = {"type": "iscsi", "shared": 1, "portal": portal}
+    site.storages["target"] = {"type": kind, "shared": 1, key: portal}
     site.storages["san"] = {"type": "lvm", "shared": 1, "vgname": "san", "content": "rootdir"}
     site.guest(100, on="san")
     assert ways(await site.observe()) == [expected] * 2
@@ -75,6 +76,19 @@ async def test_a_server_behind_a_router_is_unknown_until_the_owner_names_it(site
         )
         site.survey = evolve(site.survey, infrastructure_guests=servers)
         assert risk_of(await site.observe()) == risk
+
+
+async def test_a_storage_of_an_unknown_type_is_unknown_until_the_owner_names_its_server(site):
+    site.storages["plugin"] = {"type": "truenasplugin", "shared": 1, "content": "rootdir"}
+    site.guest(100, on="plugin")
+    site.machine(139, "net0: virtio=BC:24:11:00:00:60")
+    for vmid in (100, 139):
+        site.back_up(vmid, "nas", 5)
+    assert gaps(await site.observe()) == [("hidden server", "", "unknown", (100,))]
+    denial = Correction(vmid=139, role=InfrastructureRole.STORAGE, is_denied=True)
+    servers = evolve(site.survey.infrastructure_guests, corrections=(denial,))
+    site.survey = evolve(site.survey, infrastructure_guests=servers)
+    assert gaps(await site.observe()) == []
 
 
 async def test_a_backup_server_that_sleeps_is_no_missing_one(site):

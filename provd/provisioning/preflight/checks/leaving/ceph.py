@@ -66,10 +66,12 @@ def packages(facts: RebuildFacts) -> Check | None:
     offered = (
         RELEASES.get(version_of(facts.installer.image)[0]) if isinstance(facts.installer.image, str) else None
     )
-    # The names of Ceph's releases are in alphabetical order.
-    if offered is None or release > max(map(max, RELEASES.values())):
+    # The names of Ceph's releases are in alphabetical order. A newer one comes with the cluster's versions,
+    # which provd installs first.
+    is_newer = release > max(map(max, RELEASES.values()))
+    if offered is None or (is_newer and not _keeps_major_release(facts)):
         return unknown(name, f"provd does not know whether the new system can install Ceph {release}.")
-    if release not in offered:
+    if release not in offered and not is_newer:
         return impossible(
             name,
             f"{facts.name} runs Ceph {release}, but Proxmox VE {facts.installer.image} "
@@ -84,6 +86,13 @@ def packages(facts: RebuildFacts) -> Check | None:
             "profile.",
         )
     return ok(name, f"Proxmox VE {facts.installer.image} offers Ceph {release}.")
+
+
+def _keeps_major_release(facts: RebuildFacts) -> bool:
+    """Whether the image has the major release of Proxmox VE that the node runs."""
+    releases = facts.survey.releases if isinstance(facts.survey, Survey) else {}
+    own = next((release for node, release in releases.items() if facts.is_this_host(node)), "")
+    return own.partition(".")[0] == str(facts.installer.image).partition(".")[0]
 
 
 def _services(facts: RebuildFacts) -> frozenset[str]:
