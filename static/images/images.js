@@ -17,7 +17,7 @@ let chosen = null;
 
 function showSender(item, sender) {
   const { sending, offset, file, rate, left, problem, trouble } = sender;
-  setText(part(item, "state"), sending ? trouble || "uploading" : "paused");
+  setText(part(item, "state"), sending ? trouble || "uploading" : problem ? "failed" : "paused");
   part(item, "progress").value = offset;
   const words = [`${Math.floor((100 * offset) / file.size)} % of ${Math.floor(file.size / MIB)} MiB`];
   if (sending && rate) words.push(`${(rate / MIB).toFixed(1)} MiB/s`);
@@ -26,7 +26,7 @@ function showSender(item, sender) {
   part(item, "detail").hidden = !problem;
   setText(part(item, "detail"), problem);
   item.querySelector("[data-act=pause]").hidden = !sending;
-  item.querySelector("[data-act=resume]").hidden = sending;
+  item.querySelector("[data-act=resume]").hidden = sending || Boolean(problem);
 }
 
 function showSenders(root) {

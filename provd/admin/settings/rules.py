@@ -4,7 +4,7 @@ Only a file may have what reads files or runs programs on provd's machine.
 """
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 
 from provd.admin.settings.keys import NOTIFY, SERVER_TYPES
 from provd.baremetal.pxe import interfaces
@@ -12,9 +12,10 @@ from provd.config.notify import NotifyTarget
 from provd.config.provisioning import Config, InstallSection
 from provd.config.server_types import ServerType
 from provd.domain.baremetal.power import Commands, host_driver_errors
-from provd.domain.errors import ConfigError, Invalid, Problem
+from provd.domain.errors import ConfigError, Invalid, NotificationFailed, Problem
 from provd.domain.provisioning.install_plan import RAIDS
-from provd.monitoring.notifications import webhook
+from provd.domain.text.input_parser import InputErrors
+from provd.monitoring.notifications import apprise_client, webhook
 
 SERVICES = (
     "ntfy",
@@ -102,6 +103,16 @@ def target_errors(name: str, target: NotifyTarget) -> Iterator[Problem]:
             webhook.parse_key(target.secret)
         except Invalid as exc:
             yield (*here, "secret"), str(exc)
+
+
+async def require_usable_urls(config: Config, changed: Collection[str]) -> None:
+    """Raise `InputErrors` if apprise cannot use the URL of a notification target among the `changed` keys."""
+    for name, target in config.notify.items():
+        if f"{NOTIFY}.{name}" in changed and target.url is not None:
+            try:
+                await apprise_client.check(target.url)
+            except NotificationFailed as exc:
+                raise InputErrors(((NOTIFY, name, "url"), str(exc))) from exc
 
 
 def _url_error(url: str) -> str:

@@ -125,6 +125,7 @@ class Settings:
                     key for key in changes if changes[key] in EMPTY or stored[key] != self.stored.get(key)
                 ]
                 config, types = self._validate(stored, changed)
+                await rules.require_usable_urls(config, changed)
             except InputErrors as exc:
                 raise Invalid(str(exc), show_path(exc.found[0][0]), exc.found) from exc
 

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import sys
+from collections.abc import Mapping
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
@@ -30,12 +31,21 @@ async def send(url: Secret, message: Message) -> None:
     Raises `NotificationFailed`. If cancelled, the message may have been sent.
     """
     document = {
-        "url": url.reveal(),
         "title": message.title,
         "body": message.text,
         "notify_type": message.kind,
         "body_format": "text",  # messages quote machines, and some services interpret markup
     }
+    await _run(url, document)
+
+
+async def check(url: Secret) -> None:
+    """Raise `NotificationFailed` if apprise cannot use a URL, as without its token. It sends nothing."""
+    await _run(url, {})
+
+
+async def _run(url: Secret, message: Mapping[str, str]) -> None:
+    document = {"url": url.reveal(), **message}
     async with _at_once:
         try:
             done = await run_limited(

@@ -22,7 +22,7 @@ MOST_MEMORY = 256 << 20
 def main() -> None:
     """Read a JSON message with its URL from standard input and send it with apprise.
 
-    Exit with the error if that fails.
+    Exit with the error if that fails. A URL alone is only checked.
     """
     # apprise uses requests, which would trust its own list of authorities instead of the system's.
     system = ssl.get_default_verify_paths()
@@ -43,7 +43,7 @@ def main() -> None:
             if service.overflow_mode == OverflowMode.UPSTREAM and "overflow=" not in url:
                 is_short = service.body_maxlen < SHORT_MESSAGE
                 service.overflow_mode = OverflowMode.TRUNCATE if is_short else OverflowMode.SPLIT
-        if not services.notify(**message):
+        if message and not services.notify(**message):
             sys.exit(log.getvalue().strip() or "the service did not accept the message")
 
 
