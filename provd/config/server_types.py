@@ -271,6 +271,17 @@ class ServerTypes:
         server_type = self.of(host)
         return host.options.product or (server_type.product if server_type is not None else Product.PVE)
 
+    def profile_of(self, host: Host) -> Profile:
+        """Return a host's profile: its own settings on top of its server type's, if it has one.
+
+        Products other than Proxmox VE have no profile: they have other repositories and no bridge.
+        """
+        if self.product_of(host) is not Product.PVE:
+            return NO_PROFILE
+        server_type = self.of(host)
+        base = server_type.profile if server_type is not None else NO_PROFILE
+        return host.options.profile.over(base) if host.options.profile is not None else base
+
     def installer_arguments(self, host: Host) -> tuple[str, ...]:
         """Return the installer's kernel arguments: those that the machine needs, and those of its type."""
         server_type = self.of(host)

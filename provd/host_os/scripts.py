@@ -73,11 +73,15 @@ if [ "$1" = microcode ]; then
     esac
 fi
 shift
+is_provided() {
+    dpkg-query -W -f '${db:Status-Status}, ${Provides}\\n' | sed -n 's/ ([^)]*)//g; s/^installed, //p' |
+        tr -s ', ' '\\n\\n' | grep -qxF -- "$1"
+}
 missing=
 for package in $processor "$@"; do
     case "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" in
         installed) ;;
-        *) missing="$missing $package" ;;
+        *) is_provided "$package" || missing="$missing $package" ;;
     esac
 done
 """
@@ -87,71 +91,6 @@ INSTALL_MISSING = """\
 apt update && apt install $missing || exit
 case "$missing" in *-microcode*) restart_wanted 'the microcode' ;; esac
 echo "installed$missing"
-"""
-
-# GRUB reads one file, and proxmox-boot-tool the other. A comment names the arguments of the last profile.
-KERNEL = """\
-until_done kernel
-grub="$r/etc/default/grub.d/provd-profile.cfg"
-cmdline="$r/etc/kernel/cmdline"
-mkdir -p "${grub%/*}"
-before="$(sed -n 's/^# Added by provd: //p' "$grub" 2>/dev/null)"
-printf '# Added by provd: %s\\nGRUB_CMDLINE_LINUX_DEFAULT="$GRUB_CMDLINE_LINUX_DEFAULT %s"\\n' "$*" "$*" \\
-    >"$grub.provd-new"
-put "$grub"
-is_current() {
-    [ "$before" = "$*" ] || return
-    for word; do case " $(head -n 1 "$cmdline") " in *" $word "*) ;; *) return 1 ;; esac; done
-}
-if [ -f "$cmdline" ] && ! is_current "$@"; then
-    awk -v ours="$before $*" -v added="$*" '
-        BEGIN { split(ours, words, " "); for (i in words) drop[words[i]] }
-        NR == 1 {
-            for (i = 1; i <= NF; i++) if (!($i in drop)) line = line $i " "
-            $0 = line added
-        }
-        { print }' "$cmdline" >"$cmdline.provd-new"
-    put "$cmdline"
-fi
-for word; do
-    grep -qwF -- "$word" "$r/proc/cmdline" || restart_wanted "the kernel argument $word"
-done
-[ -n "$changed" ] || exit 0
-update-grub >&2 || exit
-[ ! -s "$r/etc/kernel/proxmox-boot-uuids" ] || proxmox-boot-tool refresh >&2 || exit
-echo "$*"
-"""
-
-# The installer keeps its arguments in a file of its own, where they would outlast a change of the profile.
-DROP_INSTALLER_ARGUMENTS = """\
-until_done kernel
-file="$r/etc/default/grub.d/installer.cfg"
-if [ -f "$file" ]; then
-    awk -F '"' -v OFS='"' -v ours=" $* " '
-        /^GRUB_CMDLINE_LINUX=/ && NF == 3 {
-            count = split($2, words, " "); kept = ""
-            for (i = 1; i <= count; i++) if (!index(ours, " " words[i] " ")) kept = kept " " words[i]
-            if (split(kept, words, " ") < count) $2 = substr(kept, 2)
-        }
-        { print }' "$file" >"$file.provd-new" || exit
-    put "$file"
-fi
-"""
-
-# The drivers of GPUs and sound cards wait for vfio-pci, which takes these devices first.
-PASSTHROUGH = """\
-until_done passthrough
-file="$r/etc/modprobe.d/provd-passthrough.conf"
-{
-    echo "options vfio-pci ids=$1"
-    for driver in nouveau nvidia nvidiafb amdgpu radeon i915 xe snd_hda_intel; do
-        echo "softdep $driver pre: vfio-pci"
-    done
-} >"$file.provd-new"
-put "$file"
-printf 'vfio\\nvfio_iommu_type1\\nvfio_pci\\n' >"$r/etc/modules-load.d/provd-vfio.conf"
-[ -n "$changed" ] || exit 0
-update-initramfs -u -k all >&2 && restart_wanted 'GPU passthrough' && echo "$1"
 """
 
 # pvenode ends with 0 even if there is no certificate.
@@ -188,19 +127,19 @@ put "$conf"
 """
 
 # authorized_keys is the same file on all nodes of a cluster. authorized_keys2 belongs to this host.
-_OUR_KEYS = "/^# Profile in provd$/,/^# End of the profile$/"
+KEYS_BEGIN = "# Profile in provd"
+KEYS_END = "# End of the profile"
+_OUR_KEYS = f"/^{KEYS_BEGIN}$/,/^{KEYS_END}$/"
 PRINT_OUR_KEYS = f"'{_OUR_KEYS}{{/^#/!p;}}'"
 SSH_KEYS = f"""\
 keys="$r/root/.ssh/authorized_keys2"
 umask 077
-mkdir -p "${{keys%/*}}"
 ours="$(sed -n {PRINT_OUR_KEYS} "$keys" 2>/dev/null | sort -u)"
 [ "$ours" != "$(printf '%s\\n' "$@" | sort -u)" ] || exit 0
+mkdir -p "${{keys%/*}}"
 {{
     [ ! -f "$keys" ] || sed '{_OUR_KEYS}d' "$keys"
-    echo '# Profile in provd'
-    printf '%s\\n' "$@"
-    echo '# End of the profile'
+    [ $# = 0 ] || printf '%s\\n' '{KEYS_BEGIN}' "$@" '{KEYS_END}'
 }} >"$keys.provd-new"
 put "$keys"
 [ -z "$changed" ] || echo "$# in /root/.ssh/authorized_keys2"

@@ -164,8 +164,9 @@ class ClusterAccess:
         return created is not None and created.first_host == host.id
 
     def must_confirm(self, host: Host) -> bool:
-        """Whether an operator has to confirm a new machine of `host`."""
-        return self._config.identity is NewMachines.CONFIRM and self.joins(host)
+        """Whether an operator has to confirm a new machine of `host`: it joins, or gets secrets."""
+        gets_secrets = self.joins(host) or self._server_types.profile_of(host).has_secrets
+        return self._config.identity is NewMachines.CONFIRM and gets_secrets
 
     @property
     def own_user(self) -> str:

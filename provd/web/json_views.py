@@ -20,6 +20,7 @@ from provd.domain.health import Contact, Status
 from provd.domain.hosts import Host, HostId, HostOptions, OperationId, Sighting
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
+from provd.domain.provisioning.hidden_variables import hidden
 from provd.domain.provisioning.products import Product
 from provd.domain.updates.packages import Obstacle
 from provd.monitoring.health.nodes import NodeReport
@@ -269,7 +270,7 @@ def host_view(
         "hostname": host.hostname,
         "mac": str(host.mac),
         "server_type": host.server_type,
-        "options": json.loads(options_to_json(host.options)),
+        "options": hidden(json.loads(options_to_json(host.options))),
         "state": host.state,
         "state_since": rfc3339(host.state_since),
         "registered_at": rfc3339(host.registered_at),

@@ -60,8 +60,6 @@ def apply_profile(
     else:
         _print_drift(nodes[0], err=True)
         finish(client, _start(client, nodes[0], yes), waits, output)
-        if waits:
-            _require_removed(client, nodes[0])
 
 
 def _apply_to_all(client: Client, nodes: Sequence[views.DriftView], yes: bool, output: str) -> None:
@@ -75,7 +73,6 @@ def _apply_to_all(client: Client, nodes: Sequence[views.DriftView], yes: bool, o
                 operation = _start(client, node, yes)
                 ended.append(operation["id"])
                 finish(client, operation, True, output, has_own_json=True)
-            _require_removed(client, node)
         except click.ClickException:
             if rest := [later["hostname"] for later in nodes[number + 1 :]]:
                 click.echo(f"Stopped at {node['hostname']}. Not changed: {listed(rest, 30)}", err=True)
@@ -91,15 +88,6 @@ def _start(client: Client, node: views.DriftView, yes: bool) -> views.OperationV
         confirm(f"Use the blank disks {listed(node['pool_disks'], 30)} for that?", yes)
     body = {"pool_disks": node["pool_disks"]} if is_confirmed else {}
     return client.post(f"/api/hosts/{node['host_id']}/apply-profile", body, returns=views.OperationView)
-
-
-def _require_removed(client: Client, node: views.DriftView) -> None:
-    """Raise `Failed` if a difference that had an obstacle is still there. The script may have removed it."""
-    if any(difference["obstacle"] for difference in node["differences"]):
-        node = client.get(f"/api/hosts/{node['host_id']}/drift", returns=views.DriftView)
-        _require_read([node])
-        if node["differences"]:
-            raise Failed(_summary(node).replace(" has ", " still has ", 1))
 
 
 def _require_read(nodes: Sequence[views.DriftView]) -> None:
@@ -124,6 +112,8 @@ def _print_drift(node: views.DriftView, *, err: bool) -> None:
         click.echo(f"  {difference['setting']}: {old} → {new}", err=err)
         if difference["obstacle"]:
             click.secho(f"    Not possible: {difference['obstacle']}", fg="yellow", err=err)
+    if node["reboot_for"]:
+        click.secho(f"  It needs a reboot, for {listed(node['reboot_for'], 6)}.", fg="yellow", err=err)
     if node["script"]:
         click.echo(f"  The script {node['script']} has run in this version.", err=err)
     for reason in node["unread"]:

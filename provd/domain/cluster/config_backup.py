@@ -91,6 +91,8 @@ class NodeFacts:
     """The ID of the first regular backup that has the same files, apart from where the guests are."""
     compared_with: str = ""
     """The machine ID of the new system that `missing` describes."""
+    disks: dict[str, str] | None = None
+    """What each disk holds, by its serial number, or else its device."""
 
 
 @frozen(kw_only=True)

@@ -1,6 +1,7 @@
 """Chooses the disks for the pools that a profile asks for."""
 
 from collections.abc import Mapping, Sequence
+from itertools import batched
 
 from attrs import evolve, frozen
 
@@ -10,8 +11,11 @@ from provd.domain.disks.names import NameForm, form_of
 from provd.domain.disks.recognition import is_called, stable_name
 from provd.domain.disks.resolution import UnclearDisk, UnusableDisk, resolve
 from provd.domain.provisioning.profile_storage import ProfileStorage
+from provd.domain.text.wording import listed
 
 OTHER_DISKS = "Name blank disks by their serial numbers in `disks` of the storage"
+ZFS_TOLERANCE = 16 << 20
+"""By how many bytes the disks of a vdev may differ without `-f`, which Proxmox VE does not pass."""
 
 
 @frozen
@@ -70,11 +74,26 @@ def _plan(
             return PoolPlan(storage, chosen, f"{disk.described} is {use}. {OTHER_DISKS}")
         if not disk.blank:
             return PoolPlan(storage, chosen, not_blank(disk, in_words(disk.contents or ()) or "unknown data"))
+    if unequal := _unequal(storage, chosen):
+        return PoolPlan(storage, chosen, unequal)
     certain = [name for name in storage.disks or () if is_certain(name)]
     open_choices = [disk for disk in chosen if not any(is_called(disk, name) for name in certain)]
     return PoolPlan(
         storage, chosen, "", tuple(stable_name(disk, every) or disk.device for disk in open_choices)
     )
+
+
+def _unequal(storage: ProfileStorage, disks: Sequence[Disk]) -> str:
+    """Return the obstacle if the disks of a mirror or RAIDZ differ in size, or an empty text."""
+    for group in batched(disks, 2 if storage.raid == "raid10" else len(disks), strict=False):
+        sizes = [disk.size for disk in group if disk.size]
+        if sizes and max(sizes) - min(sizes) > ZFS_TOLERANCE:
+            return (
+                f"{listed([disk.described for disk in group])} differ in size, which Proxmox VE refuses. "
+                f"Name disks of one size. Or create the pool {storage.pool} on the node with "
+                "`zpool create -f`, and apply the profile"
+            )
+    return ""
 
 
 def is_certain(name: str) -> bool:

@@ -14,3 +14,9 @@ class Drift:
     """Why provd does not make this change, and what the owner can do."""
     pool_disks: tuple[str, ...] = ()
     """The blank disks of a new pool, if the owner has to confirm them."""
+
+    def __str__(self) -> str:
+        """Describe a difference that a step has not removed."""
+        return f"{self.setting} is still {self.old or 'none'}, not {self.new or 'none'}" + (
+            f": {self.obstacle}" if self.obstacle else ""
+        )

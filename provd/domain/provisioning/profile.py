@@ -100,7 +100,14 @@ class Profile:
     script: ScriptName | None = None
     """A file in the directory `scripts` beside server-types.yaml. It runs last, as root. Empty: none."""
     variables: Mapping[VariableName, Annotated[str, parse_variable]] | None = field(default=None, hash=False)
-    """Texts for the script, which gets `NAME` as `PROVD_VAR_NAME`. A host's are added to its type's."""
+    """Texts for the script, which gets `NAME` as `PROVD_VAR_NAME`. A host's are added to its type's.
+    Only administrators see the values.
+    """
+
+    @property
+    def has_secrets(self) -> bool:
+        """Whether it gives a host something that a stranger's machine must not get."""
+        return bool(self.script or self.subscription_key)
 
     def validation_errors(self) -> Iterator[Problem]:
         """Yield problems of network and storages, a key without its repository, and too many DNS servers."""

@@ -17,6 +17,7 @@ from provd.domain.text.patterns import matching
 _NEW_POOL = re.compile(r"[A-Za-z][A-Za-z0-9_.-]*[A-Za-z0-9]")
 """The names that Proxmox VE gives to a new pool: those of a storage."""
 _SYSTEM_POOLS = ("rpool", "pve")
+_NEEDS = {"thinpool": "vgname", "server": "export", "export": "server", "options": "server", "sparse": "pool"}
 
 
 def parse_path(text: str) -> str:
@@ -45,6 +46,9 @@ Dataset = Annotated[
     matching(r"[A-Za-z][A-Za-z0-9_.:-]*(/[A-Za-z0-9_.:-]+)*", "a ZFS pool or dataset like tank/vms"),
 ]
 Server = Annotated[str, matching(r"[A-Za-z0-9][A-Za-z0-9.:-]{0,252}", "the name or address of a server")]
+MountOptions = Annotated[
+    str, matching(r"[A-Za-z0-9][!-~]{0,499}", "mount options without spaces, like vers=4.1,soft")
+]
 
 
 class StorageContent(StrEnum):
@@ -91,6 +95,10 @@ class ProfileStorage:
     """The name or address of an NFS server."""
     export: Annotated[str, parse_export] | None = None
     """The directory that this server exports."""
+    options: MountOptions | None = None
+    """The mount options of an NFS export, like `vers=4.1`. A server with only NFS 4 needs its version."""
+    sparse: bool | None = None
+    """Whether new volumes in a ZFS pool take only the space that they use."""
 
     @property
     def type(self) -> str:
@@ -115,11 +123,17 @@ class ProfileStorage:
             return "LVM-thin pool"
         return "ZFS " + {None: "pool", "raid0": "pool", "raid1": "mirror"}.get(self.raid, str(self.raid))
 
+    def is_in_new_pool(self, storages: Sequence[ProfileStorage]) -> bool:
+        """Whether it is a dataset of a ZFS pool that one of these storages creates."""
+        return "/" in (self.pool or "") and any(
+            other.disks and other.on_disk == self.on_disk for other in storages
+        )
+
     def validation_errors(self) -> Iterator[Problem]:
         """Yield the keys that are missing or do not fit together."""
         if [self.pool, self.path, self.vgname, self.server].count(None) != 3:
             yield (), "needs one of pool, path, vgname and server"
-        for key, needed in (("thinpool", "vgname"), ("server", "export"), ("export", "server")):
+        for key, needed in _NEEDS.items():
             if getattr(self, key) is not None and getattr(self, needed) is None:
                 yield (key,), f"needs {needed}"
         if self.disks:
@@ -150,6 +164,11 @@ class ProfileStorage:
             yield ("disks",), f"must be at least {fewest} for {self.raid}"
         elif self.raid == "raid10" and len(disks) % 2:
             yield ("disks",), "must be an even number for raid10"
+
+
+def pools_first(storages: Sequence[ProfileStorage]) -> list[ProfileStorage]:
+    """Return the storages in their order, but each dataset of a new pool after that pool."""
+    return sorted(storages, key=lambda storage: storage.is_in_new_pool(storages))
 
 
 def storage_problems(storages: Sequence[ProfileStorage]) -> Iterator[Problem]:

@@ -5,6 +5,7 @@ from base64 import b64decode
 from binascii import Error as NotBase64
 
 from provd.domain.errors import Invalid
+from provd.domain.text.untrusted_json import one_line
 
 _KEY_TYPE = re.compile(r"[a-z0-9][a-z0-9@.-]{2,63}")
 
@@ -41,3 +42,8 @@ def _ssh_strings(blob: bytes) -> list[bytes]:
         strings.append(blob[4:end])
         blob = blob[end:]
     return strings
+
+
+def short_key(line: str) -> str:
+    """Return a public key with only the end of its data, like `ssh-ed25519 …q6ibwYC admin@lab`."""
+    return one_line(" ".join(f"…{word[-8:]}" if word.startswith("AAAA") else word for word in line.split()))

@@ -11,6 +11,7 @@ from attrs import evolve, frozen
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import Record
 from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB, ClusterEntry, ConfigBackup, NodeFacts
+from provd.domain.disks.contents import in_words
 from provd.domain.errors import (
     ClusterFailed,
     Conflict,
@@ -287,7 +288,11 @@ async def read_running_node(old_system: SystemReader, host: Host) -> tuple[Syste
         cluster = await read_cluster_files(session.run)
     entry = ClusterEntry(nodeid=node.nodeid, votes=node.votes, links=dict(node.links))
     own = old_system.store.read(lambda db: _own_guests(db, host, risks.guests))
-    facts = NodeFacts(membership=entry, ceph=system.ceph, guests=own)
+    disks = {
+        disk.serial_number or disk.device: in_words(machine.contents.get(disk.device, ()))
+        for disk in machine.identity.disks
+    }
+    facts = NodeFacts(membership=entry, ceph=system.ceph, guests=own, disks=disks)
     return with_machine(system, machine), cluster, facts
 
 

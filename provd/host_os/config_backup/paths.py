@@ -34,6 +34,8 @@ class FileTopic(StrEnum):
 
 
 LVM = "etc/lvm/lvm.conf"
+PASSTHROUGH = "etc/modprobe.d/provd-passthrough.conf"
+"""The file with a profile's `pci_passthrough`."""
 
 _UNITS = r"etc/systemd/system/([^/]+/)?"
 
@@ -50,6 +52,7 @@ _PATTERNS: Mapping[FileTopic, str] = {
         | etc/ssh/(ssh_host_.*|ssh_known_hosts|sshd_config\.d/provd-port\.conf)
         | etc/postfix/(.*\.proto|dynamicmaps\.cf|makedefs\.out)
         | etc/kernel/(proxmox-boot-.*|pve-efiboot-.*|next-boot-pin) | etc/initramfs-tools/conf\.d/resume
+        | etc/initramfs-tools/hooks/provd-link-files
         | etc/network/(run|interfaces\.new) | etc/cron\.d/(vzdump|pveupdate) | etc/iproute2/.*/ifupdown2_.*
         | etc/apt/(auth\.conf\.d/(pve|ceph)\.conf|apt\.conf\.d/(76pve.*|01autoremove-kernels))
         | {_UNITS}(ceph|corosync-qdevice|proxmox-first-boot|provd-)[^/]*

@@ -13,7 +13,7 @@ from provd.domain.hosts import Host, IPAddress
 from provd.domain.operations import Outcome
 from provd.domain.provisioning.network import link_addresses
 from provd.domain.provisioning.products import Product
-from provd.domain.provisioning.profile import NO_PROFILE, Profile
+from provd.domain.provisioning.profile import Profile
 from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.host_os.network import read_management
@@ -32,15 +32,13 @@ class HostProfiles:
     server_types: ServerTypes
 
     def of(self, host: Host) -> Profile:
-        """Return a host's current profile: its own settings on top of its server type's, if it has one.
+        """Return a host's current profile."""
+        return self.server_types.profile_of(host)
 
-        Products other than Proxmox VE have no profile: they have other repositories and no bridge.
-        """
-        if self.server_types.product_of(host) is not Product.PVE:
-            return NO_PROFILE
-        server_type = self.server_types.of(host)
-        base = server_type.profile if server_type is not None else NO_PROFILE
-        return host.options.profile.over(base) if host.options.profile is not None else base
+    def describes(self, host: Host) -> bool:
+        """Whether the owner has left out what the host's profile lacks. Its type may be gone instead."""
+        types = self.server_types
+        return types.of(host) is not None and types.product_of(host) is Product.PVE
 
     async def links(self, context: OperationContext, ssh: HostSsh) -> Sequence[IPAddress]:
         """Return the host's addresses for the second and further corosync links.
@@ -99,10 +97,16 @@ async def run_profile_steps(
 
 
 async def _attempt(run: Run, step: SetupStep) -> tuple[Outcome, str]:
-    """Run one profile step within its time limit. Returns its outcome, and what it did or why it failed."""
+    """Run one profile step within its time limit, and read the host to see whether it has had its effect.
+
+    Returns its outcome, and what it did or why it failed.
+    """
     with trio.move_on_after(step.seconds):
         try:
-            return Outcome.DONE, await step.take(run) or Idle("no change needed")
+            detail = await step.take(run)
+            if remaining := await step.compare(run) if step.compare is not None else ():
+                return Outcome.FAILED, "; ".join(filter(None, [detail, *map(str, remaining)]))
+            return Outcome.DONE, detail or Idle("no change needed")
         except ProfileFailed as exc:
             return Outcome.FAILED, str(exc)
     return Outcome.FAILED, f"it took longer than {duration(step.seconds)}"

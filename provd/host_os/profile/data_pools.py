@@ -95,6 +95,21 @@ class DataPools:
         await run_script(run, _FUNCTIONS + _CREATE, storage.type, pool.label, level, node, *disks)
         return f"created the {plan.described}"
 
+    async def dataset_obstacle(self, run: Run, storage: ProfileStorage, node: str) -> str:
+        """Return why provd does not create the storage's missing dataset, or an empty text."""
+        guest = (await _read_users(run, node)).of_storage(storage.id)
+        return guest and (
+            f"{guest} has a volume on {storage.pool}, and an empty dataset would hide that its data is "
+            f"missing. If that is lost, run `zfs create -p {storage.pool}` on the node"
+        )
+
+    async def create_dataset(self, run: Run, storage: ProfileStorage, node: str) -> str:
+        """Create the storage's missing dataset, and return what was created. Raises `ProfileFailed`."""
+        if obstacle := await self.dataset_obstacle(run, storage, node):
+            raise ProfileFailed(obstacle)
+        await run_script(run, 'zfs create -p "$1"', storage.pool or "")
+        return f"created the dataset {storage.pool}"
+
     async def remember(self, storage: ProfileStorage) -> None:
         """Record that the host has the storage's pool, if there is one, so that it is never created again."""
         if (pool := storage.on_disk) is not None:
@@ -111,7 +126,7 @@ class DataPools:
         if pool.label in (await read_script(run, _FUNCTIONS + 'list_pools "$1"', storage.type)).split():
             return None, {}
         disks = await _read_disks(run)
-        users = DiskUsers.parse(await read_script(run, _FUNCTIONS + "references"), node)
+        users = await _read_users(run, node)
         if (plan := plan_pools(self.storages, disks).get(storage.id)) is None:
             holders = [disk for disk in disks if pool in (disk.contents or ())]
             obstacle = await _why_foreign(run, holders, users)
@@ -153,9 +168,18 @@ class DataPools:
         return ""
 
 
+def has_created_pool_on(disk: Disk, detail: str) -> bool:
+    """Whether the result of a step says that it has created a pool on this disk."""
+    return detail.startswith("created the ") and f"serial {disk.serial_number})" in detail
+
+
 def _pool_of(storage: ProfileStorage) -> Content:
     assert storage.on_disk is not None, "only a pool can have disks"
     return storage.on_disk
+
+
+async def _read_users(run: Run, node: str) -> DiskUsers:
+    return DiskUsers.parse(await read_script(run, _FUNCTIONS + "references"), node)
 
 
 async def _look(run: Run, disk: Disk) -> list[str]:

@@ -71,7 +71,7 @@ if [ -n "$for_grub" ]; then
     fi
 fi
 if [ -n "$for_cmdline" ]; then
-    profile="$(sed -n 's/^# Added by provd: //p' "${grub%/*}/provd-profile.cfg" 2>/dev/null)"
+    profile="$(sed -n 's/^# .* provd: //p' "${grub%/*}/provd-profile.cfg" 2>/dev/null)"
     start="${in_cmdline%" $profile"}"
     { printf '%s\\n' "$start$for_cmdline${in_cmdline#"$start"}" && sed 1d "$cmdline"; } \\
         >"$cmdline.provd-new" && put "$cmdline" || exit
@@ -92,7 +92,6 @@ tables="$r/sys/firmware/acpi/tables"
 running="$(cat "$r/proc/cmdline")" || exit
 ! has "$r"/sys/class/iommu/* || ! has "$r"/sys/kernel/iommu_groups/* || echo on=yes
 ! has "$tables"/* || has "$tables"/DMAR* || has "$tables"/IVRS* || echo off_in_firmware=yes
-[ ! -e "$r/run/provd-restart-wanted" ] || echo awaits_reboot=yes
 printf '%s\\n' "cmdline=$running" "gpus=$(describe_gpus)"
 """
 
@@ -125,8 +124,6 @@ class Passthrough:
     is_off_in_firmware: bool
     off_argument: str
     """The kernel argument that turns the IOMMU off, if there is one."""
-    awaits_reboot: bool
-    """Whether provd has made a change that only applies after a reboot."""
     report: GpuReport
 
 
@@ -141,6 +138,5 @@ async def read_passthrough(run: Run) -> Passthrough:
         is_iommu_on="on" in values,
         is_off_in_firmware="off_in_firmware" in values,
         off_argument=off[0] if off else "",
-        awaits_reboot="awaits_reboot" in values,
         report=report,
     )

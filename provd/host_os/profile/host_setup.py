@@ -8,13 +8,15 @@ from attrs import evolve, frozen
 from provd.domain.errors import OutsideFailed, ProfileFailed, ScriptFailed, StoreError
 from provd.domain.hosts import Host, OperationId
 from provd.domain.provisioning.drift import Drift
+from provd.domain.provisioning.profile_storage import pools_first
+from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.host_os.profile import own_script, steps
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.data_pools import DataPools
 from provd.host_os.profile.gpu import gpu_step
 from provd.host_os.profile.steps import SetupStep
-from provd.host_os.scripts import Run
+from provd.host_os.scripts import Run, read_script
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read_limit import reading
 from provd.store.database import Store
@@ -31,6 +33,8 @@ class Comparison:
     """What provd could not compare, and why."""
     script: str = ""
     """The name of the profile's script, if it has run on the node in its present version."""
+    reboot_for: Sequence[str] = ()
+    """The changes that wait for a reboot."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -43,10 +47,13 @@ class HostSetup:
     seal: Seal
     backup_files: ConfigBackupFiles
 
-    def steps(self, host: Host, operation_id: OperationId | None = None) -> list[SetupStep]:
+    def steps(
+        self, host: Host, operation_id: OperationId | None = None, request: str = "", *, removes: bool = False
+    ) -> list[SetupStep]:
         """Return the steps of the host's profile in their order, without its network.
 
         The operation has the disks that the owner has confirmed, and keeps the last lines of a failed script.
+        The script starts once for the `request`. With `removes`, they undo what only an earlier profile had.
         """
         profile = self.profiles.of(host)
         storages = profile.storage or ()
@@ -59,19 +66,28 @@ class HostSetup:
             if operation_id is not None
             else (),
         )
-        found = [*steps.steps_of(profile), *(steps.storage_step(storage, pools) for storage in storages)]
+        found = [
+            *steps.steps_of(
+                profile,
+                removes=removes and self.profiles.describes(host),
+                has_restored_arguments=host.has_restored_arguments,
+            ),
+            *(steps.storage_step(storage, pools) for storage in pools_first(storages)),
+        ]
         if (server_type := self.profiles.server_types.of(host)) is not None and server_type.gpu:
             found.append(gpu_step())
         if profile.script:
             environment = own_script.environment_of(host, profile.variables)
-            script = steps.script_step(self.profiles.server_types.scripts / profile.script, environment)
+            path = self.profiles.server_types.scripts / profile.script
+            script = steps.script_step(path, environment, request)
             found.append(evolve(script, take=partial(self._run_script, script, operation_id)))
         return found
 
-    def described_steps(self, host: Host) -> list[SetupStep]:
-        """Return a step for everything that the host's type and profile describe on a running node."""
-        network = self.profiles.of(host).network
-        return [*([steps.network_step(network)] if network is not None else []), *self.steps(host)]
+    def may_differ(self, host: Host) -> bool:
+        """Whether the host's type or profile describes anything, or a profile may have left something."""
+        if self.profiles.of(host).network is not None or self.steps(host):
+            return True
+        return self.store.read(lambda db: profile_steps.has_run_any(db, host.id, steps.REMOVING))
 
     async def _run_script(self, step: SetupStep, operation_id: OperationId | None, run: Run) -> str:
         """Take the step of the owner's script, and store its last lines encrypted if it fails."""
@@ -94,8 +110,12 @@ class HostSetup:
 
     async def compare(self, host: Host) -> Comparison:
         """Read the host's running node over SSH, and return what its profile would change there."""
-        if not (wanted := self.described_steps(host)):
-            return Comparison()
+        network = self.profiles.of(host).network
+        wanted = [
+            *([steps.network_step(network)] if network is not None else []),
+            *self.steps(host, removes=True),
+        ]
+        reboot_for: Sequence[str] = ()
         results: dict[str, Sequence[Drift]] = {}
         unread = []
         try:
@@ -108,6 +128,7 @@ class HostSetup:
                             results[step.title] = await step.compare(session.run)
                         except ProfileFailed as exc:
                             unread.append(f"{step.title}: {exc}")
+                    reboot_for = await _reboot_causes(session.run)
         except OutsideFailed as exc:
             unread.append(str(exc))
         has_run = steps.SCRIPT in results and not results[steps.SCRIPT]
@@ -115,7 +136,14 @@ class HostSetup:
             differences=[difference for found in results.values() for difference in found],
             unread=unread,
             script=(self.profiles.of(host).script or "") if has_run else "",
+            reboot_for=reboot_for,
         )
+
+
+async def _reboot_causes(run: Run) -> list[str]:
+    """Return the changes of provd that apply at the node's next reboot. Raises `ProfileFailed`."""
+    causes = await read_script(run, '[ ! -e "$r/run/$1" ] || cat "$r/run/$1"', "provd-restart-wanted")
+    return [one_line(cause) for cause in causes.splitlines()]
 
 
 def _seal_context(operation_id: OperationId) -> str:

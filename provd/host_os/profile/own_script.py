@@ -21,24 +21,39 @@ LAST_LINES = 20
 LONGEST_LINE = 300
 
 _VERSION = 'version="$r/var/lib/provd-script-version"\n'
+_INTERRUPTED = (
+    "it was interrupted, as by a reboot, and provd does not start it twice. The script must not reboot the "
+    "node: use `provd host restart` afterwards"
+)
 
 # The input has $1 bytes: first $2 with the environment, which so stays out of process arguments, and then the
-# script. /run allows no programs. The lock makes a second start, after a lost connection, wait for the first.
+# script. /run allows no programs. provd repeats this command after a lost connection or its own restart. So
+# the node records the request $4 before the script starts, and its status afterwards. The lock makes a
+# repetition wait for that. A shutdown ends the script with SIGTERM.
 _RUN = f"""\
-{_VERSION}log="$r/var/log/provd-script.log"
-work="$(mktemp -d "$r/root/.provd-script.XXXXXX")" || exit
+{_VERSION}log="$r/var/log/provd-script.log" record="$r/var/lib/provd-script-run" work="$r/root/.provd-script"
+note() {{
+    echo "$*" >"$record.new" && sync "$record.new" && mv -f "$record.new" "$record" && sync "${{record%/*}}"
+}}
+(umask 077 && : >>"$log") && exec 9>>"$log" && flock 9 && rm -rf "$work" && mkdir -m 700 "$work" || exit
 trap 'rm -rf "$work"' EXIT
 cat >"$work/input" && [ "$(wc -c <"$work/input")" = "$1" ] || exit
-head -c "$2" "$work/input" >"$work/environment" || exit
-tail -c "+$(($2 + 1))" "$work/input" >"$work/script" && chmod 700 "$work/script" || exit
-(umask 077 && : >>"$log") && mkdir -p "${{version%/*}}" && rm -f "$version" || exit
-before="$(wc -c <"$log")"
-(. "$work/environment" && exec flock --close "$log" "$work/script") >>"$log" 2>&1 </dev/null || {{
+request=
+[ ! -e "$record" ] || read -r request before status <"$record"
+if [ "$request" != "$4" ]; then
+    head -c "$2" "$work/input" >"$work/environment" || exit
+    tail -c "+$(($2 + 1))" "$work/input" >"$work/script" && chmod 700 "$work/script" || exit
+    before="$(wc -c <"$log")"
+    mkdir -p "${{version%/*}}" && rm -f "$version" && note "$4" "$before" || exit
+    (. "$work/environment" && exec "$work/script") >>"$log" 2>&1 </dev/null 9>&-
     status=$?
-    tail -c "+$((before + 1))" "$log" | tail -c 65536 | tail -n {LAST_LINES}
-    exit $status
-}}
-echo "$3" >"$version"
+    [ "$status" != 0 ] || echo "$3" >"$version"
+    note "$4" "$before" "$status"
+fi
+[ "$status" != 0 ] || exit 0
+tail -c "+$((before + 1))" "$log" | tail -c 65536 | tail -n {LAST_LINES}
+[ "${{status:=143}}" != 143 ] || echo '{_INTERRUPTED}' >&2
+exit "$status"
 """
 
 
@@ -73,15 +88,16 @@ async def read(path: Path) -> bytes:
     return content.replace(b"\r\n", b"\n") if is_from_windows else content
 
 
-async def run_on_host(run: Run, path: Path, environment: Mapping[str, str]) -> str:
+async def run_on_host(run: Run, path: Path, environment: Mapping[str, str], request: str) -> str:
     """Upload the operator's script at `path` to the host, run it there, and return `ran NAME`.
 
     Its output goes to a log on the host, because it may have secrets. Raises `ScriptFailed` with its last
-    lines, and `ProfileFailed`.
+    lines, and `ProfileFailed`. For the same `request`, a word, it only returns or raises the first result.
     """
     exports = _exports(environment)
     given = exports + await read(path)
-    done = await run(shell(HELPERS + _RUN, str(len(given)), str(len(exports)), _version(given)), given)
+    sizes = (str(len(given)), str(len(exports)))
+    done = await run(shell(HELPERS + _RUN, *sizes, _version(given), request), given)
     if done.exit_status != 0:
         # A progress bar writes its line again after each carriage return.
         lines = (line.rstrip("\r").rpartition("\r")[2] for line in done.stdout.rstrip("\n").split("\n"))

@@ -10,13 +10,13 @@ from provd.domain.errors import Invalid, ProfileFailed
 from provd.domain.provisioning.drift import Drift
 from provd.domain.provisioning.network import Interface, find_management, interfaces_file
 from provd.domain.provisioning.profile import Acme, Profile, Repositories
+from provd.domain.provisioning.ssh_keys import short_key
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os import scripts
+from provd.host_os.drift import differs, in_one_line, interrupted
 from provd.host_os.restore.interfaces import stanzas
 from provd.host_os.scripts import Run, read_script
 from provd.host_os.sources import preview_sources
-
-LONGEST_VALUE = 1000
 
 _PUBLIC = re.compile(r"\S*|(address|netmask|gateway|mtu|hwaddress|(bridge|bond|vlan)[-_]\S+) .*")
 
@@ -24,9 +24,6 @@ _SHOW = 'show() { [ ! -e "$r/$1" ] || sed -n "$2" "$r/$1"; }\n'
 _NTP = """\
 show etc/chrony/chrony.conf 's/^pool  *\\([^ ]*\\).*/\\1/p' || exit
 show etc/chrony/sources.d/provd.sources 's/^server \\(.*\\) iburst$/\\1/p; t; p'
-"""
-_KERNEL = """\
-show etc/default/grub.d/provd-profile.cfg 's/^GRUB_CMDLINE_LINUX_DEFAULT="$[A-Z_]* \\(.*\\)"$/\\1/p'
 """
 _KEYS = f"show root/.ssh/authorized_keys2 {scripts.PRINT_OUR_KEYS}"
 
@@ -51,7 +48,7 @@ async def network(run: Run, interfaces: Sequence[Interface]) -> list[Drift]:
 
 def _public(options: Sequence[str]) -> str:
     """Return the options of an interface, without the values that may hold a password."""
-    return _shown([line if _PUBLIC.fullmatch(line) else f"{line.split()[0]} …" for line in options])
+    return in_one_line([line if _PUBLIC.fullmatch(line) else f"{line.split()[0]} …" for line in options])
 
 
 def _options_by_interface(text: str) -> dict[str, list[str]]:
@@ -63,12 +60,12 @@ def _options_by_interface(text: str) -> dict[str, list[str]]:
 
 
 async def dns(run: Run, servers: Sequence[str]) -> list[Drift]:
-    return _differs("DNS servers", (await read_script(run, scripts.DNS_SERVERS)).split(), servers)
+    return differs("DNS servers", (await read_script(run, scripts.DNS_SERVERS)).split(), servers)
 
 
 async def ntp(run: Run, servers: Sequence[str]) -> list[Drift]:
-    found = _differs("time servers", await _lines(run, _NTP), servers)
-    return found or await _interrupted(run, "time servers", "ntp")
+    found = differs("time servers", await _lines(run, _NTP), servers)
+    return found or await interrupted(run, "time servers", "ntp")
 
 
 async def repositories(run: Run, wanted: Repositories, key: str | None) -> list[Drift]:
@@ -83,7 +80,7 @@ async def repositories(run: Run, wanted: Repositories, key: str | None) -> list[
         found.append(
             Drift("subscription key", "another one" if "key:" in status else "", "that of the profile")
         )
-    return found or await _interrupted(run, setting, "repositories")
+    return found or await interrupted(run, setting, "repositories")
 
 
 async def packages(run: Run, profile: Profile) -> list[Drift]:
@@ -94,35 +91,13 @@ async def packages(run: Run, profile: Profile) -> list[Drift]:
     return [Drift(f"package {name}", "", "installed") for name in missing.split()]
 
 
-async def kernel_arguments(run: Run, arguments: Sequence[str]) -> list[Drift]:
-    """Compare the arguments that GRUB gets from the profile, and those that proxmox-boot-tool gets."""
-    setting = "kernel arguments"
-    if found := _differs(setting, " ".join(await _lines(run, _KERNEL)).split(), arguments):
-        return found
-    for line in await _lines(run, "show etc/kernel/cmdline 1p"):
-        if missing := [argument for argument in arguments if argument not in line.split()]:
-            return [Drift("/etc/kernel/cmdline", _shown([line]), _shown([" ".join([line, *missing])]))]
-    return await _interrupted(run, setting, "kernel")
-
-
-async def pci_passthrough(run: Run, ids: Sequence[str]) -> list[Drift]:
-    present = await _lines(run, "show etc/modprobe.d/provd-passthrough.conf 's/^options vfio-pci ids=//p'")
-    found = _differs("PCI passthrough", ",".join(present).split(","), ids)
-    return found or await _interrupted(run, "PCI passthrough", "passthrough")
-
-
 async def ssh_keys(run: Run, keys: Sequence[str]) -> list[Drift]:
     """Return a difference for each key that the profile adds, or has had earlier."""
     present = await _lines(run, _KEYS)
     return [
-        *(Drift("SSH key", _short_key(key), "") for key in present if key not in keys),
-        *(Drift("SSH key", "", _short_key(key)) for key in keys if key not in present),
+        *(Drift("SSH key", short_key(key), "") for key in present if key not in keys),
+        *(Drift("SSH key", "", short_key(key)) for key in keys if key not in present),
     ]
-
-
-def _short_key(line: str) -> str:
-    """Return a public key with only the end of its data, like `ssh-ed25519 …q6ibwYC admin@lab`."""
-    return one_line(" ".join(f"…{word[-8:]}" if word.startswith("AAAA") else word for word in line.split()))
 
 
 async def certificate(run: Run, acme: Acme) -> list[Drift]:
@@ -130,19 +105,5 @@ async def certificate(run: Run, acme: Acme) -> list[Drift]:
     return [] if has_one else [Drift("ACME certificate", "", f"ordered with the account {acme.account}")]
 
 
-async def _interrupted(run: Run, setting: str, name: str) -> list[Drift]:
-    """Return a difference if a script has written its files, but not reached its end. See `until_done`."""
-    is_pending = await read_script(run, '[ ! -e "$r/var/lib/provd-pending-$1" ] || echo yes', name)
-    return [Drift(setting, "written, but not in effect", "in effect")] if is_pending else []
-
-
 async def _lines(run: Run, script: str) -> list[str]:
     return (await read_script(run, _SHOW + script)).splitlines()
-
-
-def _differs(setting: str, old: Sequence[str], new: Sequence[str]) -> list[Drift]:
-    return [Drift(setting, _shown(old), _shown(new))] if list(old) != list(new) else []
-
-
-def _shown(values: Sequence[str]) -> str:
-    return one_line(", ".join(values), LONGEST_VALUE)

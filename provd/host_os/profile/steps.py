@@ -12,10 +12,10 @@ from provd.domain.provisioning.drift import Drift
 from provd.domain.provisioning.network import Interface
 from provd.domain.provisioning.profile import Profile, Repositories
 from provd.domain.provisioning.profile_storage import ProfileStorage
-from provd.host_os import scripts
+from provd.host_os import kernel_arguments, scripts
 from provd.host_os.ceph.osds import start_ceph
 from provd.host_os.network import set_up_network
-from provd.host_os.profile import own_script, settings_drift
+from provd.host_os.profile import own_script, passthrough, settings_drift
 from provd.host_os.profile.data_pools import DataPools
 from provd.host_os.profile.storages import set_up_storage, storage_drift
 from provd.host_os.restore.data_disks import data_pools, import_data_disks
@@ -25,6 +25,12 @@ from provd.host_os.scripts import Run, run_script
 
 SCRIPT = "script"
 """The title of the step that runs the owner's script."""
+KERNEL_ARGUMENTS = "kernel arguments"
+SSH_KEYS = "SSH keys"
+REMOVING = (KERNEL_ARGUMENTS, passthrough.TITLE, SSH_KEYS)
+"""The titles of the steps that remove what they have written once the profile lacks it."""
+
+_APPLY_AGAIN = "Apply the profile again when that is corrected"
 
 
 @frozen(kw_only=True)
@@ -48,7 +54,7 @@ class SetupStep:
     compare: Callable[[Run], Awaitable[Sequence[Drift]]] | None = None
     """Reads the host, and returns what `take` would change. Raises `ProfileFailed`.
 
-    None for a step that a profile does not describe.
+    The step has failed if it finds anything after `take`. None for a step that a profile does not describe.
     """
     may_need_script: bool = False
     """Whether the owner's script can create what it needs, so that it runs again after that if it fails."""
@@ -106,11 +112,11 @@ def free_repository_step() -> SetupStep:
     )
 
 
-def script_step(path: Path, environment: Mapping[str, str]) -> SetupStep:
-    """Return the step that runs the operator's own script on the host."""
+def script_step(path: Path, environment: Mapping[str, str], request: str) -> SetupStep:
+    """Return the step that runs the operator's own script on the host, once for this `request`."""
     return SetupStep(
         title=SCRIPT,
-        take=partial(own_script.run_on_host, path=path, environment=environment),
+        take=partial(own_script.run_on_host, path=path, environment=environment, request=request),
         compare=partial(own_script.script_drift, path=path, environment=environment),
         advice="Its output is in /var/log/provd-script.log on the host",
         seconds=1800,
@@ -124,17 +130,20 @@ def storage_step(storage: ProfileStorage, pools: DataPools) -> SetupStep:
         title=f"storage {storage.id}",
         take=partial(set_up_storage, storage=storage, pools=pools),
         compare=partial(storage_drift, storage=storage, pools=pools),
-        advice="Apply the profile again when that is corrected",
+        advice=_APPLY_AGAIN,
         seconds=600,
         state=State.JOINING,
         may_need_script=True,
     )
 
 
-def steps_of(profile: Profile) -> Iterator[SetupStep]:
+def steps_of(
+    profile: Profile, *, removes: bool = False, has_restored_arguments: bool = False
+) -> Iterator[SetupStep]:
     """Yield a step for each setting that a profile has, in the order in which they run.
 
-    `HostSetup.steps` adds those that depend on the host. The network is an operation's step of its own.
+    With `removes`, each of `REMOVING` is among them. `HostSetup.steps` adds those that depend on the host.
+    The network is an operation's step of its own.
     """
 
     def script(text: str, *values: str) -> Callable[[Run], Awaitable[str]]:
@@ -180,27 +189,28 @@ def steps_of(profile: Profile) -> Iterator[SetupStep]:
             downloads=True,
             seconds=1200,
         )
-    if profile.kernel_arguments:
+    if profile.kernel_arguments or removes:
+        arguments = profile.kernel_arguments or ()
         yield SetupStep(
-            title="kernel arguments",
-            take=script(scripts.DROP_INSTALLER_ARGUMENTS + scripts.KERNEL, *profile.kernel_arguments),
-            compare=partial(settings_drift.kernel_arguments, arguments=profile.kernel_arguments),
+            title=KERNEL_ARGUMENTS,
+            take=partial(kernel_arguments.apply, arguments=arguments, has_restored=has_restored_arguments),
+            compare=partial(kernel_arguments.drift, arguments=arguments, has_restored=has_restored_arguments),
             advice="Check /etc/default/grub.d and /etc/kernel/cmdline on the host",
             seconds=300,
         )
-    if profile.pci_passthrough:
+    if profile.pci_passthrough or removes:
         yield SetupStep(
-            title="PCI passthrough",
-            take=script(scripts.PASSTHROUGH, ",".join(profile.pci_passthrough)),
-            compare=partial(settings_drift.pci_passthrough, ids=profile.pci_passthrough),
-            advice="Check /etc/modprobe.d/provd-passthrough.conf on the host",
+            title=passthrough.TITLE,
+            take=partial(passthrough.apply, ids=profile.pci_passthrough or ()),
+            compare=partial(passthrough.drift, ids=profile.pci_passthrough or ()),
+            advice=_APPLY_AGAIN,
             seconds=300,
         )
-    if profile.ssh_keys:
+    if profile.ssh_keys or removes:
         yield SetupStep(
-            title="SSH keys",
-            take=script(scripts.SSH_KEYS, *profile.ssh_keys),
-            compare=partial(settings_drift.ssh_keys, keys=profile.ssh_keys),
+            title=SSH_KEYS,
+            take=script(scripts.SSH_KEYS, *profile.ssh_keys or ()),
+            compare=partial(settings_drift.ssh_keys, keys=profile.ssh_keys or ()),
             advice="Check the files in /root/.ssh on the host",
         )
     if profile.acme is not None:

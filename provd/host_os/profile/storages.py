@@ -1,26 +1,29 @@
 """Defines the storages of a profile in Proxmox VE. An existing definition only gets the node added."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
+from shlex import quote
 
+from attrs import frozen
+
+from provd.domain.cluster.cluster import Storage
 from provd.domain.errors import ClusterFailed, ProfileFailed
 from provd.domain.provisioning.drift import Drift
 from provd.domain.provisioning.profile_storage import ProfileStorage
+from provd.domain.provisioning.storage_definitions import (
+    conflict,
+    definition_of,
+    described,
+    kept_differences,
+    place_of,
+)
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.profile.data_pools import DataPools
+from provd.host_os.profile.mount_points import mount_point_of
 from provd.host_os.scripts import Run, run_script
-from provd.proxmox.read.guests import StorageDefinition
 from provd.proxmox.read.storage_definitions import read_storages
 
-Definitions = Mapping[str, StorageDefinition]
-
-_PLACES = {
-    "zfspool": ("pool",),
-    "lvm": ("vgname",),
-    "lvmthin": ("vgname", "thinpool"),
-    "dir": ("path",),
-    "nfs": ("server", "export"),
-}
-"""The options that say where the data of each type of storage is."""
+_OPTIONS = ("pool", "vgname", "thinpool", "path", "server", "export", "options")
+"""The keys of a profile's storage that `pvesm add` takes as they are."""
 
 _FIND = """\
 case "$1" in
@@ -32,129 +35,138 @@ esac >/dev/null && echo found
 true
 """
 
-_ADD = """\
-[ "$1" != dir ] || ! mountpoint -q "$r$4" || set -- "$@" --is_mountpoint yes
-pvesm add "$@" >&2
-"""
-
 # Adding a node to a definition mounts nothing, and pvesm ends with 0 for a storage that it cannot mount.
 _WHY_INACTIVE = """\
 status="$(pvesm status --storage "$1" 2>&1)"
 printf '%s\\n' "$status" | awk '$3 == "active" { print $1 }' | grep -qxF -- "$1" && exit
 reason="$(printf '%s\\n' "$status" | sed '/^Name /,$d' | tail -n 1)"
-echo "the node cannot mount it${reason:+: $reason}. Check that the server exports it to this node"
+echo "the node cannot mount it${reason:+: $reason}"
 """
 
 _CHANGED_MEANWHILE = ("detected modified configuration", "already defined")
 ATTEMPTS = 5
-_IN_PROXMOX = "Change the profile, or the storage in Proxmox VE: Datacenter → Storage"
+
+
+@frozen
+class _Definitions:
+    """The storages of a cluster, as one of its nodes has read them."""
+
+    node: str
+    storages: Mapping[str, Storage]
+    digest: str
+    """With it, `pvesm set` refuses to overwrite a newer change."""
 
 
 async def set_up_storage(run: Run, storage: ProfileStorage, pools: DataPools) -> str:
-    """Give the node this storage, after creating its pool if the profile asks for that.
+    """Give the node this storage, after creating its pool or dataset if the profile asks for that.
 
-    Returns what has changed, and where the cluster's definition stays different. Raises `ProfileFailed`.
+    Returns what has changed. Raises `ProfileFailed`.
     """
-    node, definitions = await _read_without_conflict(run, storage)
-    changes = [await pools.provide(run, storage, node)] if storage.disks else []
-    if missing := await _missing(run, storage, definitions):
-        raise ProfileFailed(missing)
+    defined = await _read_without_conflict(run, storage)
+    changes = []
+    if storage.disks:
+        changes.append(await pools.provide(run, storage, defined.node))
+    elif await _lacks_dataset(run, storage, pools):
+        changes.append(await pools.create_dataset(run, storage, defined.node))
+    if obstacle := await _why_unusable(run, storage, defined):
+        raise ProfileFailed(obstacle)
     await pools.remember(storage)
     for attempt in range(1, ATTEMPTS + 1):
         try:
-            changes.append(await _define(run, storage, node, definitions.get(storage.id)))
+            changes.append(await _define(run, storage, defined))
             break
         except ProfileFailed as exc:  # Another node may be set up at the same time.
             if attempt == ATTEMPTS or not any(words in str(exc) for words in _CHANGED_MEANWHILE):
                 raise
-        node, definitions = await _read_without_conflict(run, storage)
-    if inactive := await _why_inactive(run, storage, definitions):
-        raise ProfileFailed(inactive)
-    for kept in _kept_differences(storage, definitions[storage.id]) if storage.id in definitions else ():
-        changes.append(f"the {kept.setting} stays {kept.old}, although the profile asks for {kept.new}")
+        defined = await _read_without_conflict(run, storage)
     return "; ".join(filter(None, changes))
 
 
 async def storage_drift(run: Run, storage: ProfileStorage, pools: DataPools) -> list[Drift]:
     """Return how the node and its cluster differ from this storage. Raises `ProfileFailed`."""
-    node, definitions = await _read(run)
-    entry = definitions.get(storage.id)
+    defined = await _read(run)
+    node = defined.node
+    entry = defined.storages.get(storage.id)
     setting = f"storage {storage.id}"
-    old = _described(entry) if entry is not None else ""
-    if conflict := _conflict(storage, node, definitions):
-        return [Drift(setting, old, _described(storage), conflict)]
+    wanted = described(definition_of(storage))
+    if obstacle := conflict(storage, node, defined.storages):
+        return [Drift(setting, described(entry) if entry is not None else "", wanted, obstacle)]
     found = []
     if storage.disks and (plan := await pools.plan(run, storage, node)) is not None:
         to_confirm = () if plan.obstacle else plan.to_confirm
         found.append(Drift(f"pool of {storage.id}", "", plan.described, plan.obstacle, to_confirm))
-    elif missing := await _missing(run, storage, definitions):
-        return [Drift(setting, "", _described(storage), missing)]
+    elif await _lacks_dataset(run, storage, pools):
+        obstacle = await pools.dataset_obstacle(run, storage, node)
+        found.append(Drift(f"dataset of {storage.id}", "", storage.pool or "", obstacle))
+    elif obstacle := await _why_unusable(run, storage, defined):
+        return [Drift(setting, "", wanted, obstacle)]
     if entry is None:
-        return [*found, Drift(setting, "", f"{_described(storage)} for {', '.join(storage.content)}")]
+        return [*found, Drift(setting, "", f"{wanted} for {', '.join(storage.content)}")]
     if not entry.is_on(node):
-        found.append(Drift(f"nodes of {setting}", one_line(entry.nodes), one_line(f"{entry.nodes},{node}")))
-    elif inactive := await _why_inactive(run, storage, definitions):
+        nodes = one_line(",".join(entry.nodes))
+        found.append(Drift(f"nodes of {setting}", nodes, f"{nodes},{node}"))
+    elif inactive := await _why_inactive(run, entry):
         found.append(Drift(setting, "inactive", "active", inactive))
-    return [*found, *_kept_differences(storage, entry)]
+    return [*found, *kept_differences(storage, entry)]
 
 
-def _kept_differences(storage: ProfileStorage, entry: StorageDefinition) -> Iterator[Drift]:
-    """Yield the differences in the cluster's definition, which provd leaves as it is."""
-    setting = f"storage {storage.id}"
-    obstacle = f"provd does not change an existing definition. {_IN_PROXMOX}"
-    if _place(entry) != _place(storage):
-        yield Drift(setting, _described(entry), _described(storage), obstacle)
-    if not set(storage.content) <= set(entry.content.split(",")):
-        yield Drift(f"content of {setting}", one_line(entry.content), ",".join(storage.content), obstacle)
-    if entry.disable:
-        yield Drift(setting, "disabled", "enabled", obstacle)
-
-
-async def _read(run: Run) -> tuple[str, Definitions]:
-    """Return the node's name, and the storages of its cluster. Raises `ProfileFailed`."""
+async def _read(run: Run) -> _Definitions:
+    """Return the storages of the node's cluster. Raises `ProfileFailed`."""
+    node = await run_script(run, "hostname | cut -d . -f 1")
     try:
-        return await run_script(run, "hostname | cut -d . -f 1"), await read_storages(run)
+        rows = await read_storages(run)
     except ClusterFailed as exc:
         raise ProfileFailed(str(exc)) from exc
+    digest = next((row.digest for row in rows.values() if row.digest), "")
+    return _Definitions(node, {name: row.parsed() for name, row in rows.items()}, digest)
 
 
-async def _read_without_conflict(run: Run, storage: ProfileStorage) -> tuple[str, Definitions]:
+async def _read_without_conflict(run: Run, storage: ProfileStorage) -> _Definitions:
     """Return the result of `_read`. Raises `ProfileFailed`, also if the definitions rule the storage out."""
-    node, definitions = await _read(run)
-    if conflict := _conflict(storage, node, definitions):
-        raise ProfileFailed(conflict)
-    return node, definitions
+    defined = await _read(run)
+    if obstacle := conflict(storage, defined.node, defined.storages):
+        raise ProfileFailed(obstacle)
+    return defined
 
 
-def _conflict(storage: ProfileStorage, node: str, definitions: Definitions) -> str:
-    """Return why the cluster's definitions rule the storage out, or an empty text."""
-    if (entry := definitions.get(storage.id)) is not None:
-        if entry.type != storage.type or (storage.disks and _place(entry) != _place(storage)):
-            return f"the cluster's storage {storage.id} is {_described(entry)}. Use another `id`"
-        if entry.is_on(node):
-            return ""
-    # Proxmox VE would show each volume under two names, and take one of them for unused.
-    content = {*(entry.content.split(",") if entry is not None else storage.content)}
-    for other in definitions.values():
-        is_there = other.is_on(node) or (storage.type == "nfs" and entry is None)
-        is_same = _described(other) == _described(entry or storage)
-        if is_there and is_same and content & {*other.content.split(",")}:
-            return f"the cluster has {_described(other)} as {one_line(other.storage)}. Use that as its `id`"
-    return ""
+async def _lacks_dataset(run: Run, storage: ProfileStorage, pools: DataPools) -> bool:
+    """Whether the storage is a missing dataset of a pool that the profile creates."""
+    return storage.is_in_new_pool(pools.storages) and not await run_script(
+        run, _FIND, storage.type, storage.pool or ""
+    )
 
 
-async def _missing(run: Run, storage: ProfileStorage, definitions: Definitions) -> str:
-    """Return which pool or directory of the storage the node lacks, or an empty text.
+async def _why_unusable(run: Run, storage: ProfileStorage, defined: _Definitions) -> str:
+    """Return why the node cannot use the pool or directory of the storage, or an empty text.
 
     The cluster's definition may name another one than the profile.
     """
     if storage.type == "nfs":
         return ""
-    entry = definitions.get(storage.id, storage)
-    for place in dict.fromkeys(map(_place, (storage, entry))):
+    wanted = definition_of(storage)
+    entry = defined.storages.get(storage.id)
+    if storage.path and (obstacle := await _why_on_system_disk(run, storage.path, entry)):
+        return obstacle
+    for place in dict.fromkeys(map(place_of, (wanted, entry or wanted))):
         if not await run_script(run, _FIND, storage.type, *place):
-            whose = "" if place == _place(storage) else f", which the cluster's storage {storage.id} needs,"
+            whose = "" if place == place_of(wanted) else f", which the cluster's storage {storage.id} needs,"
             return f"{one_line('/'.join(place))}{whose} does not exist. {_how_to_create(storage)}"
+    return ""
+
+
+async def _why_on_system_disk(run: Run, path: str, entry: Storage | None) -> str:
+    """Return why a directory that belongs on another file system could fill the system disk, or nothing."""
+    if (point := await mount_point_of(run, entry.path if entry is not None else path)) is None:
+        return ""
+    shown = one_line(point.path)
+    if not point.is_mounted:
+        return f"{shown} is not mounted, so the storage would fill the system disk. Mount it"
+    if entry is not None and not entry.has_mount_point:
+        return (
+            f"the cluster's definition would fill the system disk whenever {shown} is not mounted. If each "
+            f"of its nodes mounts that, run `pvesm set {entry.id} --is_mountpoint {quote(shown)}`. Otherwise "
+            "use another `id`"
+        )
     return ""
 
 
@@ -162,37 +174,49 @@ def _how_to_create(storage: ProfileStorage) -> str:
     if storage.disks and storage.thinpool:  # Proxmox VE creates the volume group first.
         command = f"lvcreate --type thin-pool --extents 95%FREE --name {storage.thinpool} {storage.vgname}"
         return f"Its volume group does, so run `{command}` on the node"
-    can_have_disks = storage.type in ("zfspool", "lvmthin") and not storage.disks
-    return f"Create it{', or name blank `disks`' if can_have_disks else ''} for the storage"
+    is_whole_pool = storage.thinpool == storage.vgname if storage.vgname else "/" not in (storage.pool or "/")
+    return (
+        f"Create it{', or name blank `disks`' if is_whole_pool and not storage.disks else ''} for the storage"
+    )
 
 
-async def _why_inactive(run: Run, storage: ProfileStorage, definitions: Definitions) -> str:
-    """Return why the node cannot use an NFS storage that is enabled for it, or an empty text."""
-    is_disabled = storage.id in definitions and definitions[storage.id].disable
-    if storage.type != "nfs" or is_disabled:
+async def _why_inactive(run: Run, entry: Storage) -> str:
+    """Return why the node cannot use an enabled storage that needs a mount, or an empty text."""
+    if entry.disabled or not (entry.kind == "nfs" or entry.has_mount_point):
         return ""
-    return await run_script(run, _WHY_INACTIVE, storage.id, limit=500)
+    reason = await run_script(run, _WHY_INACTIVE, entry.id, limit=500)
+    advice = (
+        "Check that the server exports it to this node" if entry.server else "Mount that, or use another `id`"
+    )
+    return reason and f"{reason}. {advice}"
 
 
-async def _define(run: Run, storage: ProfileStorage, node: str, entry: StorageDefinition | None) -> str:
-    """Define the storage for the node, or add the node to its `entry`. Returns what has changed."""
-    if entry is None:
-        place = [word for key in _PLACES[storage.type] for word in (f"--{key}", getattr(storage, key))]
-        content = ",".join(storage.content)
-        await run_script(run, _ADD, storage.type, storage.id, *place, "--content", content, "--nodes", node)
-        return f"defined as {_described(storage)}"
+async def _define(run: Run, storage: ProfileStorage, defined: _Definitions) -> str:
+    """Define the storage for the node, or add the node to its definition. Returns what has changed."""
+    node = defined.node
+    if (entry := defined.storages.get(storage.id)) is None:
+        return await _add(run, storage, node)
     if entry.is_on(node):
         return ""
-    digest = ("--digest", entry.digest) if entry.digest else ()
-    await run_script(run, 'pvesm set "$@" >&2', storage.id, "--nodes", f"{entry.nodes},{node}", *digest)
+    digest = ("--digest", defined.digest) if defined.digest else ()
+    await run_script(
+        run, 'pvesm set "$@" >&2', storage.id, "--nodes", ",".join([*entry.nodes, node]), *digest
+    )
     return f"added {node} to its nodes"
 
 
-def _place(storage: ProfileStorage | StorageDefinition) -> tuple[str, ...]:
-    return tuple(getattr(storage, key).rstrip("/") or "/" for key in _PLACES.get(storage.type, ()))
-
-
-def _described(storage: ProfileStorage | StorageDefinition) -> str:
-    """Return the type and place of a storage, like `nfs nas.lan:/export` or `lvmthin pve/data`."""
-    separator = ":" if storage.type == "nfs" else "/"
-    return one_line(f"{storage.type} {separator.join(_place(storage))}".strip())
+async def _add(run: Run, storage: ProfileStorage, node: str) -> str:
+    options = {key: value for key in _OPTIONS if (value := getattr(storage, key))}
+    options |= {"content": ",".join(storage.content), "nodes": node}
+    if storage.sparse:
+        options["sparse"] = "1"
+    if storage.path and (point := await mount_point_of(run, storage.path)) is not None:
+        options["is_mountpoint"] = point.path
+    words = [word for key, value in options.items() for word in (f"--{key}", value)]
+    try:
+        await run_script(run, 'pvesm add "$@" >&2', storage.type, storage.id, *words)
+    except ProfileFailed as exc:
+        if "is not online" in str(exc) and not storage.options:
+            raise ProfileFailed(f"{exc}. A server with only NFS 4 needs `options: vers=4`") from exc
+        raise
+    return f"defined as {described(definition_of(storage))}"

@@ -13,7 +13,7 @@ import trio
 
 from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.profile import Repositories
-from provd.host_os import scripts
+from provd.host_os import kernel_arguments, scripts
 from provd.host_os.config_backup import paths, transfer
 from provd.host_os.config_backup.paths import SSHD_CONFIG, FileTopic
 from provd.host_os.config_backup.read.collect import Detail, read_settings
@@ -266,7 +266,7 @@ async def _restore_boot(
     arguments = drivers.without_blacklists(plan.kernel_arguments, unbuilt)
     if set(arguments) <= set(new.read("provd/cmdline").split()):
         return []
-    await run_script(run, scripts.KERNEL, *arguments)
+    await kernel_arguments.restore(run, arguments)
     return ["kernel arguments"]
 
 

@@ -21,6 +21,7 @@ from provd.host_os.restore import accounts, interfaces, mounts, network, softwar
 from provd.host_os.restore.apt.packages import PINNED_KERNEL, PackageOutcome, Packages, choose
 from provd.host_os.restore.kernel.drivers import KernelDriver, blacklisted, drivers, without_blacklists
 from provd.host_os.restore.mounts import FstabEntry
+from provd.host_os.scripts import KEYS_BEGIN, KEYS_END
 
 OLD_SUFFIX = ".dpkg-old"
 """The suffix of an old file that is put beside the new one.
@@ -65,6 +66,8 @@ class RestorePlan:
     """Whether the owner wants the old root password. See `keeps_root_password`."""
     is_password_chosen: bool = False
     """Whether the owner has said so. Otherwise it is the default."""
+    has_restored_arguments: bool = False
+    """See `Host`."""
 
     @property
     def can_keep_root_password(self) -> bool:
@@ -237,14 +240,25 @@ class RestorePlan:
     def kernel_arguments(self) -> Sequence[str]:
         """The old kernel arguments to restore: none for a clean system, or if the profile sets its own.
 
-        Those with special characters, and blacklists for the sake of lost drivers, are left out.
+        Those of an earlier profile or with special characters, and blacklists for the sake of lost drivers,
+        are left out.
         """
         if self.is_clean or self.profile.kernel_arguments is not None:
             return ()
         # The installer also writes its workarounds into the new system, so each rebuild would add a copy.
         arguments = kernel_workarounds.without_repeats(software.kernel_arguments(self.old))
-        plain = filter(software.PLAIN_ARGUMENT.fullmatch, arguments)
+        of_profile = software.profile_arguments(self.old, self.has_restored_arguments)
+        plain = (
+            word for word in arguments if software.PLAIN_ARGUMENT.fullmatch(word) and word not in of_profile
+        )
         return without_blacklists(plain, self.lost_drivers(self.old.release))
+
+    @property
+    def owners_keys(self) -> Sequence[str]:
+        """The lines of root's old authorized_keys2, without those of a profile and the temporary keys."""
+        text = re.sub(rf"(?ms)^{KEYS_BEGIN}$.*?(^{KEYS_END}$|\Z)", "", self.old.read(KEYS))
+        lines = map(str.strip, text.splitlines())
+        return [line for line in lines if line[:1] not in ("", "#") and "expiry-time=" not in line]
 
     @property
     def mounts(self) -> Sequence[FstabEntry]:
@@ -365,8 +379,7 @@ class RestorePlan:
             FileTopic.NIC_NAMES: profile.network,
             FileTopic.TIME: profile.ntp,
             "etc/resolv.conf": profile.dns,
-            "etc/modprobe.d/provd-passthrough.conf": profile.pci_passthrough,
-            KEYS: profile.ssh_keys,
+            paths.PASSTHROUGH: True,  # Only a profile writes it.
         }
         return path in self.configured or named.get(path, named.get(self.topics[path])) is not None
 
@@ -462,9 +475,7 @@ class RestorePlan:
         if network.HOSTS in files:
             texts[network.HOSTS] = network.hosts(old, new)
         if KEYS in files:  # The new file has the key with which provd is logged in.
-            texts[KEYS] = _with_lines(
-                new, KEYS, (key for key in old.lines(KEYS) if "expiry-time=" not in key)
-            )
+            texts[KEYS] = _with_lines(new, KEYS, self.owners_keys)
         if not self.is_clean and (
             volumes := [volume.text for volume in mounts.encrypted(old) if not volume.problem]
         ):

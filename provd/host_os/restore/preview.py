@@ -11,6 +11,7 @@ from provd.domain.data_loss import Nature, needs_override
 from provd.domain.errors import Invalid
 from provd.domain.provisioning.network import Management, interfaces_file
 from provd.domain.provisioning.profile import Repositories
+from provd.domain.provisioning.ssh_keys import short_key
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup import paths
@@ -270,9 +271,9 @@ def _add_files(plan: RestorePlan, release: str, preview: RestorePreview) -> None
     _add_disk_items(plan, preview, [*by_path, *coverage.volumes(plan)])
     preview.unarchived.update(coverage.unarchived(files))
     obstacles = {path: plan.obstacle(path, release) for path in sorted(plan.topics)}
-    keys = old.lines(KEYS)
-    if keys and all("expiry-time=" in key or key in (plan.profile.ssh_keys or ()) for key in keys):
-        obstacles.pop(KEYS, None)  # It has only the keys that provd has put there.
+    kept = {*plan.owners_keys, *(plan.profile.ssh_keys or ())}
+    revoked = (short_key(key) for key in old.lines(KEYS) if key not in kept and "expiry-time=" not in key)
+    _add(preview.lost, "SSH keys that the profile no longer has", revoked)
     _add(
         preview.changes,
         f"files that are {CONFIGURED}",

@@ -1,10 +1,12 @@
 """Decides on the package sources and kernel arguments of the new system."""
 
 import re
+from collections import Counter
 from collections.abc import Sequence
 
 from provd.domain.provisioning.profile import Repositories
 from provd.host_os.config_backup.saved_system import SystemFiles
+from provd.host_os.kernel_arguments import written_by_profile
 from provd.host_os.restore import interfaces
 
 _SOURCES = re.compile(r"etc/apt/sources\.list(\.d/[^/]+\.(list|sources))?")
@@ -83,15 +85,25 @@ def kernel_arguments(system: SystemFiles) -> Sequence[str]:
 
     Those that belong to the installation, like `root=`, are left out.
     """
-    running = system.read("provd/cmdline")
-    configured = system.read("etc/kernel/cmdline")
-    if "BOOT_IMAGE=" in running:
-        grub = ["etc/default/grub", *interfaces.matching(system.files, "etc/default/grub.d/*.cfg")]
-        text = "\n".join(map(system.read, grub))
-        configured = " ".join(re.findall(r'(?m)^GRUB_CMDLINE_LINUX(?:_DEFAULT)?="([^"\\`]*)"', text))
-    words = _words(running)
+    words = running_arguments(system)
     # The order and repetitions have a meaning, as in `hugepagesz=1G hugepages=4 hugepagesz=2M hugepages=4`.
-    return words + [word for word in _words(configured) if word not in words]
+    return [*words, *(word for word in _configured_arguments(system) if word not in words)]
+
+
+def profile_arguments(system: SystemFiles, has_restored: bool) -> set[str]:
+    """Return the kernel arguments that a system has only because of a profile, or has until its reboot."""
+    written = written_by_profile(system, has_restored)
+    of_others = Counter(_configured_arguments(system)) - Counter(written)
+    return {*written, *system.names("dropped-arguments")} - of_others.keys()
+
+
+def _configured_arguments(system: SystemFiles) -> Sequence[str]:
+    """Return the arguments that the boot loader has for the next boot."""
+    if "BOOT_IMAGE=" not in system.read("provd/cmdline"):
+        return _words(system.read("etc/kernel/cmdline"))
+    grub = ["etc/default/grub", *interfaces.matching(system.files, "etc/default/grub.d/*.cfg")]
+    text = "\n".join(map(system.read, grub))
+    return _words(" ".join(re.findall(r'(?m)^GRUB_CMDLINE_LINUX(?:_DEFAULT)?="([^"\\`]*)"', text)))
 
 
 def installer_settings(arguments: Sequence[str]) -> Sequence[str]:

@@ -39,12 +39,12 @@ from provd.provisioning.add.install_choices import (
     with_sources_of,
 )
 from provd.provisioning.add.network_proposal import NetworkProposal, propose_network
-from provd.provisioning.add.new_pools import can_confirm, new_pools, pool_warnings
 from provd.provisioning.hosts.host_check import host_version, name_taken
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.needs_live_system import LiveImages, without_inspection
 from provd.provisioning.preflight.checks.joining.membership import other_node
+from provd.provisioning.preflight.checks.joining.profile_storage import can_confirm, new_pools
 from provd.provisioning.preflight.checks.networking.traffic import asks_for_network
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.profile_rows import profile_rows
@@ -208,12 +208,12 @@ class MachineAdder:
             with suppress(Invalid):  # The check has other advice.
                 network = await propose_network(self.systems, facts)
         proposed = self.draft(host, inspection, follows_nodes=request.filesystem is not None).plan
-        pools = new_pools(facts, inspection, request.disks)
+        pools = new_pools(facts) or {}
         return InstallCheck(
             with_sources_of(proposed, facts.plan) if isinstance(facts.plan, InstallPlan) else None,
-            list(profile_rows(facts, pools)),
+            list(profile_rows(facts)),
             [key for plan in pools.values() for key in plan.to_confirm if can_confirm(key)],
-            [*(check for check in checks if check.result is not Result.OK), *pool_warnings(pools)],
+            [check for check in checks if check.result is not Result.OK],
             network,
         )
 

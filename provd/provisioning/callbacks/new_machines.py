@@ -64,7 +64,7 @@ def announce(change: Change, host: Host, *, must_confirm: bool) -> None:
         return
     if not _was_announced(change.db, operation.id, identity.undecided):
         message = (
-            f"this machine needs your confirmation before it joins the cluster. If it is yours, run "
+            f"this machine needs your confirmation before provd sets it up. If it is yours, run "
             f"{_confirm_command(identity.undecided)}: {identity.undecided.described}"
         )
         change.note(

@@ -17,6 +17,7 @@ from provd.domain.errors import Conflict, Problem, Refused
 from provd.domain.hosts import Host, HostOptions
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.declared_options import replaced, split, unheeded
+from provd.domain.provisioning.hidden_variables import with_kept_values
 from provd.domain.text.wording import listed
 from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.host_check import HostCheck, new_serial
@@ -189,7 +190,10 @@ class DeclaredHosts:
             name = host.hostname if host is not None else wanted.hostname or str(wanted.mac)
             return HostChange(hostname=name, is_new=host is None, problem=str(exc)), None
         fields = list(differences(before, flatten(_described(change.db, after, options=after.options))))
-        notes += [_replaced_note(after, name) for name in replaced(after, wanted.options)]
+        notes += [
+            _replaced_note(after, name)
+            for name in replaced(after, with_kept_values(wanted.options, after.options))
+        ]
         if ignored := unheeded(after, without_passwords(wanted.learned)):
             notes.append(
                 f"{after.hostname} does not have the {listed(ignored)} under `learned` in the file. To set a "

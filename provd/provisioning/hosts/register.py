@@ -13,7 +13,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.identity import HostIdentity, Identity, Question, parse_label
 from provd.domain.cluster.recognition import recognize
 from provd.domain.errors import Conflict, Duplicate
-from provd.domain.hosts import Host, HostId, HostOptions, Mac, parse_hostname, parse_reason
+from provd.domain.hosts import NO_OPTIONS, Host, HostId, HostOptions, Mac, parse_hostname, parse_reason
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.domain.provisioning.declared_options import (
     declare,
@@ -23,6 +23,7 @@ from provd.domain.provisioning.declared_options import (
     settings_of,
     with_learned,
 )
+from provd.domain.provisioning.hidden_variables import with_kept_values
 from provd.domain.versions import check_version
 from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.host_check import HostCheck, Taken, host_version
@@ -107,7 +108,7 @@ class HostRegistry:
             or allocator.hostname(server_type.hostname_prefix)
         )
         label = hosts.label_seen(change.db, wanted.mac)
-        declared = without_passwords(wanted.options)
+        declared = without_passwords(with_kept_values(wanted.options, NO_OPTIONS))
         learned = without_passwords(wanted.learned)
         options = options_of(settings_of(learned) | settings_of(declared))
         new = unregistered(name, wanted.mac, wanted.server_type, change.at)
@@ -176,7 +177,7 @@ class HostRegistry:
                 f"{host.mac} is {host.hostname}, and hosts cannot be renamed this way: correct the name in "
                 f"the file, or run `provd host edit {host.hostname} --name {wanted.hostname}`"
             )
-        new = declare_file(host, without_passwords(wanted.options))
+        new = declare_file(host, without_passwords(with_kept_values(wanted.options, host.options)))
         if operations.last_kind(change.db, host.id) is None:
             learned = without_passwords(wanted.learned)
             server_type = self._server_types.current.get(wanted.server_type)
@@ -247,7 +248,9 @@ class HostRegistry:
         def write(change: Change) -> Host:
             host = hosts.get(change.db, host_id)
             check_version(if_match, host_version(change.db, host))
-            new = declare(host, differences(host.options, without_passwords(options)))
+            new = declare(
+                host, differences(host.options, without_passwords(with_kept_values(options, host.options)))
+            )
             self.check_in(change.db).check(new, host)
             has_password = options != without_passwords(options)
             return self._save(change, host, new, options, by, is_news=has_password)

@@ -262,8 +262,12 @@ class RebuildFacts(StopFacts):
             return NO_NEEDS
         if (old := self.machine_system) is None:
             return evolve(self.host.needs, kernel_arguments=self._passed(self.host.needs.kernel_arguments))
+        dropped = software.profile_arguments(old, self.host.has_restored_arguments)
+        dropped -= {*(self.profile.kernel_arguments or ())}
         return MachineNeeds(
-            kernel_arguments=self._passed(software.running_arguments(old)),
+            kernel_arguments=self._passed(
+                [word for word in software.running_arguments(old) if word not in dropped]
+            ),
             management_mac=self._other_management_mac(old),
         )
 

@@ -7,12 +7,14 @@ from provd.domain.disks.data_pools import PoolPlan, is_certain
 from provd.domain.provisioning.plan_rows import PlanRowView
 from provd.domain.provisioning.profile import NO_PROFILE
 from provd.domain.provisioning.profile_storage import ProfileStorage
+from provd.provisioning.preflight.checks.joining.profile_storage import new_pools
 from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def profile_rows(facts: RebuildFacts, pools: Mapping[str, PoolPlan] | None = None) -> Iterator[PlanRowView]:
-    """Yield the rows for the host's profile. `pools` are its new ones, if the machine was inspected."""
+def profile_rows(facts: RebuildFacts) -> Iterator[PlanRowView]:
+    """Yield the rows for the host's profile."""
     profile = facts.profile
+    pools = new_pools(facts)
     of_type = f"server type {facts.host.server_type}"
 
     def source(key: str) -> str:
@@ -21,7 +23,7 @@ def profile_rows(facts: RebuildFacts, pools: Mapping[str, PoolPlan] | None = Non
     for storage in profile.storage or ():
         yield {
             "label": "Storage",
-            "value": f"{storage.id}: {_place(storage, pools, storage.on_disk in facts.had_pools)}",
+            "value": f"{storage.id}: {_place(storage, pools, facts)}",
             "source": source("storage"),
         }
     if facts.server_type is not None and facts.server_type.gpu:
@@ -32,13 +34,15 @@ def profile_rows(facts: RebuildFacts, pools: Mapping[str, PoolPlan] | None = Non
         yield {"label": "Script", "value": profile.script, "source": source("script")}
 
 
-def _place(storage: ProfileStorage, pools: Mapping[str, PoolPlan] | None, has_had: bool) -> str:
+def _place(storage: ProfileStorage, pools: Mapping[str, PoolPlan] | None, facts: RebuildFacts) -> str:
     """Describe where the storage is, and whether provd creates that."""
     if storage.server is not None:
         return f"NFS {storage.server}:{storage.export}"
+    if storage.is_in_new_pool(facts.profile.storage or ()):
+        return f"the dataset {storage.pool}, which provd creates if it is missing"
     if not storage.disks or (pools is not None and storage.id not in pools):
         return f"the existing {storage.on_disk or storage.path}"
-    if pools is None and has_had:
+    if storage.on_disk in facts.had_pools:
         return f"the {storage.on_disk} that it has had, which provd does not create again"
     if pools is None:
         later = "" if all(map(is_certain, storage.disks)) else ", which you confirm after the installation"

@@ -1,10 +1,10 @@
 """The steps with which an operation sets up its host, and their results."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from attrs import frozen
 
-from provd.domain.hosts import OperationId
+from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
 from provd.store.database import Db
@@ -58,6 +58,12 @@ def take_again(db: Db, operation_id: OperationId, titles: Iterable[str]) -> None
     query = "DELETE FROM profile_steps WHERE operation_id = ?"
     db.execute(f"{query} AND outcome = 'failed'", (operation_id,))
     db.executemany(f"{query} AND title = ?", [(operation_id, title) for title in titles])
+
+
+def has_run_any(db: Db, host_id: HostId, titles: Collection[str]) -> bool:
+    """Whether an operation of the host has had a step with one of these titles."""
+    query = "SELECT DISTINCT title FROM operations JOIN profile_steps ON operation_id = id WHERE host_id = ?"
+    return any(row["title"] in titles for row in db.execute(query, (host_id,)).fetchall())
 
 
 def of(db: Db, operation_id: OperationId) -> Sequence[ProfileStep]:

@@ -3,7 +3,7 @@
 import json
 from datetime import timedelta
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.failures import NoAnswer
 from provd.domain.hosts import HostId, OperationId
@@ -60,6 +60,12 @@ def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
 def forget_report(db: Db, host_id: HostId) -> None:
     """Delete the report of a host that has a new system."""
     db.execute("DELETE FROM pending_updates WHERE host_id = ?", (host_id,))
+
+
+def request_restart(db: Db, host_id: HostId) -> None:
+    """Add to the host's last report that it needs a reboot."""
+    if (report := report_of(db, host_id)) is not None and isinstance(report.updates, Updates):
+        put_report(db, host_id, evolve(report, updates=evolve(report.updates, restart_requested=True)))
 
 
 def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:

@@ -29,6 +29,7 @@ from provd.web.hosts.host_views import (
     HostRecord,
     check_password,
     delay_view,
+    for_visitor,
     record_page,
     records_of,
     single_host_view,
@@ -142,7 +143,10 @@ def blueprint(parts: Parts) -> Blueprint:
         Nothing is stored. With these options, a rebuild restores the settings.
         """
         present = await parts.host_os.system_reader.present(parts.app_state.host(host_id))
-        return {"options": json.loads(options_to_json(present.options)), "problems": present.problems}
+        return {
+            "options": for_visitor(json.loads(options_to_json(present.options))),
+            "problems": present.problems,
+        }
 
     @api.get("/hosts/<id:host_id>/lateness")
     @endpoint

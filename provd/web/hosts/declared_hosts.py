@@ -8,11 +8,20 @@ from typing import Annotated, TypedDict
 from quart import Blueprint, Response, g
 
 from provd.domain.hosts import Host
+from provd.domain.provisioning.hidden_variables import HIDDEN
 from provd.parts import Parts
-from provd.provisioning.hosts.declared import DeclaredHosts, HostChange, HostsFile, HostsPlan, definition_of
+from provd.provisioning.hosts.declared import (
+    DeclaredHosts,
+    FieldChange,
+    HostChange,
+    HostsFile,
+    HostsPlan,
+    definition_of,
+)
 from provd.provisioning.hosts.known_hosts import known_hosts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import hosts
+from provd.web.hosts.host_views import for_visitor, sees_variables
 from provd.web.http.endpoints import Media, endpoint
 
 
@@ -64,8 +73,12 @@ def blueprint(parts: Parts) -> Blueprint:
 
         `apply` accepts this document, also on another provd.
         """
+        found = parts.store.read(lambda db: [definition_of(db, host) for host in hosts.everyone(db)])
         return {
-            "hosts": parts.store.read(lambda db: [definition_of(db, host) for host in hosts.everyone(db)]),
+            "hosts": [
+                {key: for_visitor(value) if isinstance(value, dict) else value for key, value in host.items()}
+                for host in found
+            ]
         }
 
     @api.post("/apply")
@@ -146,8 +159,12 @@ def _change_view(change: HostChange) -> HostChangeView:
     return {
         "hostname": change.hostname,
         "is_new": change.is_new,
-        "fields": [
-            {"name": field.name, "before": field.before, "after": field.after} for field in change.fields
-        ],
+        "fields": [_field_view(field) for field in change.fields],
         "problem": change.problem,
     }
+
+
+def _field_view(field: FieldChange) -> FieldChangeView:
+    is_hidden = field.name.startswith("options.profile.variables.") and not sees_variables()
+    before = HIDDEN if is_hidden and field.before is not None else field.before
+    return {"name": field.name, "before": before, "after": field.after}

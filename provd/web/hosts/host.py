@@ -128,13 +128,18 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
                 activity_view(line) for line in read(lambda db: activity.latest(db, RECENT, host_id=host.id))
             ],
             installation=installation(plan, is_node=system is not None and system.online is not None),
-            machine=machine_view(host, reported, read(lambda db: hardware.history(db, host.id))),
+            machine=machine_view(
+                host,
+                reported,
+                read(lambda db: hardware.history(db, host.id)),
+                read(lambda db: config_backup.history(db, host.id)),
+            ),
             inventory=read(lambda db: inventory_status(db, host))
             if parts.config.infrastructure.base_url
             else "",
             clustered=parts.proxmox.access.exists,
             can_apply_profile=parts.proxmox.access.can_log_in(host),
-            has_profile=bool(parts.host_os.setup.described_steps(host)),
+            has_profile=parts.host_os.setup.may_differ(host),
             boot_progress=boot_progress_view(
                 host,
                 parts.baremetal.boot_tracker,

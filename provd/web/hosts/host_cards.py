@@ -3,10 +3,13 @@
 Each is a list of labels and values.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.failures import NoPlan
 from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import size
 from provd.store import inventory_outbox
@@ -39,11 +42,18 @@ def installation(plan: InstallPlan | NoPlan, *, is_node: bool = False) -> Pairs:
     )
 
 
-def machine_view(host: Host, reported: Reported | None, history: Sequence[HardwareRecord]) -> View | None:
-    """Return the hardware card of a host's page, or None if the machine has not reported its hardware."""
+def machine_view(
+    host: Host, reported: Reported | None, history: Sequence[HardwareRecord], backups: Sequence[ConfigBackup]
+) -> View | None:
+    """Return the hardware card of a host's page, or None if the machine has not reported its hardware.
+
+    The newest of its configuration `backups` since its installation says what the disks hold.
+    """
     if reported is None:
         return None
     known = reported.hardware
+    current = (backup.facts.disks for backup in backups if backup.taken_at >= host.state_since)
+    contents = next(filter(None, current), {}) if host.state is State.READY else {}
     memory = size(known.memory_mib << 20) if known.memory_mib else ""
     parts = (
         ("Memory", memory),
@@ -58,15 +68,19 @@ def machine_view(host: Host, reported: Reported | None, history: Sequence[Hardwa
         "history": [entry for entry in hardware_views(history) if entry["changes"]],
         "product": known.product or "A machine",
         "reported_at": rfc3339(reported.at),
-        "disks": [
-            (disk.device, ", ".join(filter(None, [disk.model, disk.serial and f"serial {disk.serial}"])))
-            for disk in known.disks or ()
-        ],
+        "disks": [(disk.device, _about(disk, contents)) for disk in known.disks or ()],
         "links": [
             (link.name, f"{link.mac}, registered here" if link.mac == host.mac else str(link.mac))
             for link in known.links
         ],
     }
+
+
+def _about(disk: Disk, contents: Mapping[str, str]) -> str:
+    """Return a disk's model and serial number, and what it holds as far as that is known."""
+    label = ", ".join(filter(None, [disk.model, disk.serial and f"serial {disk.serial}"]))
+    held = contents.get(disk.serial_number or disk.device, "the system" if disk.system else "")
+    return ". ".join(filter(None, [label, held and f"Holds {held}"]))
 
 
 def inventory_status(db: Db, host: Host) -> View:

@@ -1,15 +1,18 @@
 """Hosts as shown by the API and the pages: data from the database, plus delays and usual times."""
 
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import cached_property, lru_cache
-from typing import TypedDict
+from typing import Any, TypedDict
 
 from attrs import evolve, frozen
+from quart import g, has_request_context
 
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import SETTLED
 from provd.domain.operations import Operation
+from provd.domain.provisioning.hidden_variables import hidden, variables_of
+from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
 from provd.monitoring.health import nodes
 from provd.monitoring.health.nodes import NodeReport
@@ -18,6 +21,7 @@ from provd.provisioning.progress.delays import Delay
 from provd.status.hosts import Attention, attention_of, idle_attention, unresolved_hosts
 from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db
+from provd.store.host_options import options_to_json
 from provd.web.json_views import HostView, Time, host_view, rfc3339
 
 BUILDS = 8
@@ -64,15 +68,29 @@ class HostRecord:
         While the health of the nodes cannot be saved, it takes the health from memory.
         """
         if parts.monitoring.node_watch.unsaved is not None:
-            return _view(
+            view = _view(
                 parts, evolve(self, node=parts.monitoring.node_watch.reports().get(self.host.hostname))
             )
-        return self.settled_view or _view(parts, self)
+        else:
+            view = self.settled_view or _view(parts, self)
+        if variables_of(self.host.options):
+            return {**view, "options": for_visitor(json.loads(options_to_json(self.host.options)))}
+        return view
 
     def json(self, parts: Parts) -> bytes:
         """Return the API view of the host as JSON, from the cache if it is idle."""
-        stored = self.settled_json if parts.monitoring.node_watch.unsaved is None else None
-        return stored or _json(self.view(parts))
+        is_cached = parts.monitoring.node_watch.unsaved is None and not variables_of(self.host.options)
+        return (self.settled_json if is_cached else None) or _json(self.view(parts))
+
+
+def sees_variables() -> bool:
+    """Whether this is a request of an administrator."""
+    return has_request_context() and "visitor" in g and g.visitor.role.includes(Role.ADMIN)
+
+
+def for_visitor(options: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return a host's options as JSON, as the sender of this request may see them."""
+    return options if sees_variables() else hidden(options)
 
 
 @lru_cache(maxsize=ROWS_KNOWN)

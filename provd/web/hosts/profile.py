@@ -44,6 +44,8 @@ class DriftView(TypedDict):
     """The profile's script, if it has run on the node in this version. Otherwise that is a difference."""
     pool_disks: Sequence[str]
     """The blank disks of new pools that the profile does not name. To confirm them, send them back."""
+    reboot_for: Sequence[str]
+    """The changes that provd has made, and that only apply after a reboot of the node."""
 
 
 class DriftList(TypedDict):
@@ -135,4 +137,5 @@ async def _drift_view(parts: Parts, host: Host) -> DriftView:
         "unread": found.unread,
         "script": found.script,
         "pool_disks": [disk for drift in found.differences for disk in drift.pool_disks],
+        "reboot_for": found.reboot_for,
     }

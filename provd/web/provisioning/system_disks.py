@@ -1,6 +1,6 @@
 """The disks that a rebuild installs on, and the operator's choice if they are unclear."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TypedDict
 
 from quart import Blueprint, g
@@ -9,11 +9,13 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.names import is_emmc_or_sd
 from provd.domain.errors import NotFound
 from provd.domain.hosts import OperationId
+from provd.host_os.profile.data_pools import has_created_pool_on
 from provd.parts import Parts
 from provd.store import operations
 from provd.store.baremetal import disk_selections
 from provd.store.cluster import safeguards
 from provd.store.guests import known_guests
+from provd.store.host_os import profile_steps
 from provd.web.http.endpoints import endpoint
 from provd.web.provisioning.wipe import DisksRequest
 
@@ -54,6 +56,8 @@ class SystemDisksView(TypedDict):
     """During a question: the IDs of the guests that have stayed on the host, on one of its disks."""
     guest_labels: Sequence[str]
     """The same guests as Proxmox VE names them."""
+    pools: Mapping[str, str]
+    """The storage whose pool this operation has created on a disk, by the key of that disk."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -113,6 +117,12 @@ def system_disks_view(parts: Parts, operation_id: OperationId) -> SystemDisksVie
         "guest_labels": parts.store.read(
             lambda db: [known_guests.label(db, vmid) for vmid in sorted(stayed)]
         ),
+        "pools": {
+            key(disk): step.title
+            for step in parts.store.read(lambda db: profile_steps.of(db, operation_id))
+            for disk in selection.latest.disks
+            if has_created_pool_on(disk, step.detail)
+        },
     }
 
 

@@ -17,7 +17,7 @@ _OWN = re.compile(
     | /etc/(passwd|group|g?shadow)-? | /etc/sub[ug]id- | /etc/\.pwd\.lock
     | /etc/default/grub | /boot/grub/grub\.cfg
     # provd's own files for kernel arguments and for the repository without a subscription.
-    | /etc/default/grub\.d/provd-profile\.cfg | /etc/apt/sources\.list\.d/provd-no-subscription\.sources
+    | /etc/default/grub\.d/provd-(old|profile)\.cfg | /etc/apt/sources\.list\.d/provd-no-subscription\.sources
     """,
     re.VERBOSE,
 )

@@ -93,3 +93,22 @@ def test_two_names_of_one_disk_give_it_to_one_pool():
     first, second = plan_pools(storages({"disks": ["FIRST"]}, {"disks": ["/dev/sdc"]}), DISKS).values()
     assert not first.obstacle
     assert "a disk of another pool" in second.obstacle
+
+
+@pytest.mark.parametrize(
+    ("raid", "mebibytes", "is_refused"),
+    [
+        ("raid1", (0, 16), False),
+        ("raid1", (0, 17), True),
+        ("raidz-1", (0, 0, 24_000), True),
+        ("raid10", (0, 0, 24_000, 24_000), False),
+        ("raid10", (0, 24_000, 0, 24_000), True),
+    ],
+)
+def test_the_disks_of_each_vdev_have_one_size(raid, mebibytes, is_refused):
+    disks = [
+        Disk(device=f"/dev/sd{letter}", serial=letter * 4, size=10**12 + (more << 20), contents=())
+        for letter, more in zip("wxyz", mebibytes, strict=False)
+    ]
+    [plan] = plan_pools(storages({"raid": raid, "disks": [disk.serial for disk in disks]}), disks).values()
+    assert ("differ in size" in plan.obstacle) == is_refused

@@ -35,6 +35,7 @@ SINCE |= {
     "needs",
     "is_first_installation",
     "model",
+    "has_restored_arguments",
 }
 """Columns that later schemas have added or dropped."""
 

@@ -94,5 +94,9 @@ async def test_what_provd_cannot_know_or_change_is_never_a_success(tmp_path):
         nas = {"id": "nas", "server": "nas.lan", "export": "/a", "content": ["iso"]}
         assert (await with_profile({"storage": [nas]}, "--all")).status == 0
         kept = await with_profile({"storage": [nas | {"export": "/b"}]}, "--all")
-        assert (kept.status, "nuc1 still has 1 difference" in kept.err) == (1, True)
-        assert "nuc1 still has 1 difference" in (await command("nuc1", "--wait")).err
+        remains = "storage nas is still nfs nas.lan:/a, not nfs nas.lan:/b"
+        assert (kept.status, remains in " ".join(kept.err.split())) == (1, True)
+        by_api = await world.call("POST", f"/api/hosts/{host['id']}/apply-profile", {}, expect=202)
+        assert (await world.until_over(by_api))["outcome"] == "failed"
+        [step] = (await world.call("GET", f"/api/hosts/{host['id']}/leftovers"))["leftovers"]
+        assert remains in step["message"]

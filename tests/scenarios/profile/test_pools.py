@@ -98,7 +98,10 @@ async def test_no_used_disk_changes(tmp_path, seed):
             assert changed <= free
             assert {serials[slot] for slot in changed} <= {*names, *confirmed}
             is_possible = not drift["differences"][0]["obstacle"] and confirmed == drift["pool_disks"]
-            assert is_possible or not (names == [serials[slot] for slot in slots] and free >= set(slots))
+            is_even = len({disk.size for disk in machine.hardware.disks if disk.slot in slots}) == 1
+            assert is_possible or not (
+                names == [serials[slot] for slot in slots] and free >= set(slots) and is_even
+            )
             assert [pool_on(machine, slot) for slot in changed] == [name] * len(names) * is_possible
             assert ended["outcome"] == ("done" if is_possible else "failed")
             assert any(row.storage == name for row in world.cluster.read().storages) == is_possible

@@ -61,12 +61,15 @@ def has_same_files(old: SystemFiles, new: SystemFiles) -> bool:
 
 
 def lost_essentials(old: SystemFiles, new: SystemFiles) -> list[str]:
-    """Return the paths of the files that `old` has and `new` lacks, although a node may need them."""
+    """Return the paths of the files that `old` has and `new` lacks, although a node may need them.
+
+    provd removes its own files when a profile no longer needs them.
+    """
     topics = paths.topics(old)
     return sorted(
         one_line(f"/{path}")
         for path in _tracked_files(old) - new.files.keys()
-        if topics[path] not in (FileTopic.ADDITIONS, FileTopic.INSTALLATION)
+        if topics[path] not in (FileTopic.ADDITIONS, FileTopic.INSTALLATION) and "/provd-" not in path
     )
 
 

@@ -25,6 +25,7 @@ host="$(hostname | cut -d . -f 1)"
 echo ssh >"$d/source"
 sed -n 's/^VERSION_CODENAME=//p' etc/os-release >"$d/release"
 cat proc/cmdline >"$d/cmdline"
+[ ! -e run/provd-dropped-arguments ] || cat run/provd-dropped-arguments >"$d/dropped-arguments"
 value_of proc/sys/kernel/osrelease >"$d/kernel"
 
 must ../dpkg dpkg-query -W -f '${Package}\t${Architecture}\t${db:Status-Status}\t${db:Status-Want}\t${Version}\t${Priority}\t${Pre-Depends},${Depends}\t${Recommends}\n'
@@ -61,16 +62,12 @@ sed -sn '/^\[/,$d; /^\(net[0-9]*\|mp[0-9]*\|hookscript\|cicustom\|lxc.idmap\|hos
     etc/pve/local/qemu-server/*.conf etc/pve/local/lxc/*.conf >"$d/guests"
 ls sys/class/net >"$d/interfaces"
 
-# A bond replaces the addresses of its cards. Virtual functions and random addresses change at each start.
 for device in sys/class/net/*/device; do
     card="${device%/device}"
     [ ! -e "$device/driver/module" ] ||
         echo "${card##*/} $(module_of "$device") $(modules_for <"$device/modalias")" >>"$d/card-drivers"
-    [ ! -e "$card/wireless" ] || continue # The link files match only Ethernet.
-    if [ -e "$device" ] && [ ! -e "$device/physfn" ] && [ "$(value_of "$card/addr_assign_type")" != 1 ]; then
-        echo "${card##*/} $(value_of "$card/bonding_slave/perm_hwaddr" || value_of "$card/address")"
-    fi
-done >"$d/cards"
+done
+fixed_cards >"$d/cards"
 
 tunnelled >"$d/tunnelled"
 

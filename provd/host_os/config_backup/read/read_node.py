@@ -152,7 +152,14 @@ class SystemReader:
             configured.add("etc/resolv.conf")
         if server_type is not None and server_type.zfs.arc_max is not None:
             configured.add("etc/modprobe.d/zfs.conf")
-        plan = RestorePlan(old, restore, self.profiles.of(host), frozenset(configured), archive_room)
+        plan = RestorePlan(
+            old,
+            restore,
+            self.profiles.of(host),
+            frozenset(configured),
+            archive_room,
+            has_restored_arguments=host.has_restored_arguments,
+        )
         if plan.is_clean and self.needs_free_repository(host):
             return evolve(plan, profile=evolve(plan.profile, repositories=Repositories.NO_SUBSCRIPTION))
         return plan

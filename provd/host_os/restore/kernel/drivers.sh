@@ -60,6 +60,19 @@ build_drivers() {
     done
 }
 
+# The name and the MAC address of each card that a link file can pin. A bond replaces the addresses of its cards.
+# Virtual functions and random addresses change at each start, and the link files match only Ethernet.
+fixed_cards() {
+    for card in "$r"/sys/class/net/*; do
+        [ -e "$card/device" ] && [ ! -e "$card/device/physfn" ] && [ ! -e "$card/wireless" ] || continue
+        kind=
+        [ ! -e "$card/addr_assign_type" ] || read -r kind <"$card/addr_assign_type"
+        file="$card/bonding_slave/perm_hwaddr"
+        [ -e "$file" ] || file="$card/address"
+        [ "$kind" = 1 ] || ! read -r address <"$file" || echo "${card##*/} $address"
+    done
+}
+
 # A line for each card with a link: its name, its PCI ID, the modules that the next kernel has for it, and those
 # that an `alias` names in their place although they do not exist. $1 can name another kernel.
 connected_cards() {

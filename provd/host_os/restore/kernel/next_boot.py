@@ -7,11 +7,9 @@ from typing import Self
 from attrs import evolve, frozen
 
 from provd.domain.errors import ProfileFailed
-from provd.host_os.config_backup import paths, transfer
-from provd.host_os.config_backup.paths import FileTopic
-from provd.host_os.config_backup.read.collect import Detail, read_settings
+from provd.host_os.config_backup import transfer
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.storage.tar import Files, encode
+from provd.host_os.config_backup.storage.tar import Entry, Files, encode
 from provd.host_os.restore import network
 from provd.host_os.restore.kernel import drivers
 from provd.host_os.restore.plan import OLD_SUFFIX
@@ -37,6 +35,23 @@ update-grub >&2 || exit
 """
 _KERNELS = 'echo "$(next_kernel) $(cat "$r/proc/sys/kernel/osrelease")"'
 MOST_CHANGES = 3
+
+_HOOK = "etc/initramfs-tools/hooks/provd-link-files"
+_READ_NAMES = f"""\
+fixed_cards >"$d/cards"
+for file in {_HOOK} etc/systemd/network/*.link usr/local/lib/systemd/network/*.link; do
+    [ ! -e "$file" ] || echo "$file"
+done >"$d/pins"
+"""
+_COPY_LINK_FILES = """\
+#!/bin/sh
+# Written by provd. Without the link files, the initrd could give one network card the pinned name of another.
+[ "$1" != prereqs ] || exit 0
+directory=/usr/local/lib/systemd/network
+for file in "$directory"/*.link; do
+    [ ! -e "$file" ] || { mkdir -p "$DESTDIR$directory" && cp "$file" "$DESTDIR$directory"; } || exit
+done
+"""
 
 
 @frozen
@@ -130,18 +145,20 @@ async def _drop_arguments(run: Run, files: Files, words: Collection[str]) -> Non
     await run_script(run, _WRITE_MENUS)
 
 
-async def pin_nic_names(run: Run) -> None:
-    """Pin the names of the NICs in use with link files, if the next boot starts another kernel.
+async def pin_nic_names(run: Run, *, is_new: bool) -> None:
+    """Pin the names of the NICs with link files: another kernel or an added PCIe card can change them.
 
-    That kernel could give them other names. Raises `ProfileFailed`.
+    A system that is not new only gets them if its next boot starts another kernel. Raises `ProfileFailed`.
     """
-    if len(set((await run_script(run, drivers.FUNCTIONS + _KERNELS)).split())) < 2:
+    if not is_new and len(set((await run_script(run, drivers.FUNCTIONS + _KERNELS)).split())) < 2:
         return
-    new = await read_settings(run, Detail.FILES)
-    own = {path: entry for path, entry in new.files.items() if paths.topic_of(path) is FileTopic.NIC_NAMES}
-    used = {mac: name for mac, name in network.nic_names(new).items() if name in network.used_nics(new)}
-    if links := {
-        path: entry for path, entry in network.link_files(used, own).items() if own.get(path) != entry
-    }:
-        await transfer.upload(run, links)
-        await run_script(run, _BUILD_INITRD)
+    system = SystemFiles(await transfer.read_facts(run, drivers.FUNCTIONS + _READ_NAMES))
+    present = SystemFiles(await transfer.fetch(run, system.lines("provd/pins"))).files
+    names = network.nic_names(system)
+    wanted = dict(network.link_files(names, {path: present[path] for path in present.keys() - {_HOOK}}))
+    if len(names) > 1:
+        wanted[_HOOK] = evolve(Entry.of(_COPY_LINK_FILES), mode=0o755)
+    if missing := {path: entry for path, entry in wanted.items() if not entry.matches(present.get(path))}:
+        await transfer.upload(run, missing)
+        if _HOOK in wanted:
+            await run_script(run, _BUILD_INITRD)

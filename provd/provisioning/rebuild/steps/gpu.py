@@ -1,30 +1,29 @@
 """Checks that a host with `gpu: true` can pass its GPUs through, and says which driver holds each."""
 
-from collections.abc import Collection
-
 from provd.domain.activity import Event, Level
 from provd.domain.baremetal.gpus import GpuReport
 from provd.domain.errors import ProfileFailed
 from provd.domain.operations import Kind
 from provd.domain.steps import Idle
-from provd.domain.text.wording import listed
+from provd.domain.text.wording import capitalized, listed
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.gpu import Passthrough, read_passthrough
+from provd.host_os.profile.passthrough import NOT_TAKEN, VFIO, PassedDevices, read_devices
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step
 from provd.proxmox.read_limit import RETRY_LOGIN_SECONDS, ReadTimedOut, reading
 
 NAME = "check_gpu"
-VFIO = "vfio-pci"
 
 
 def _wants_gpu(context: Context) -> bool:
-    server_type = context.services[HostProfiles].server_types.of(context.host)
-    return server_type is not None and server_type.gpu
+    profiles = context.services[HostProfiles]
+    server_type = profiles.server_types.of(context.host)
+    return (server_type is not None and server_type.gpu) or bool(profiles.of(context.host).pci_passthrough)
 
 
 async def plan_check(context: Context) -> None:
-    """Add the check to the plan if the host has `gpu: true`. A repair only repeats one that has failed."""
+    """Add the check to the plan if the host passes devices through. A repair only repeats a failed one."""
     if _wants_gpu(context) and context.operation.kind is not Kind.REPAIR:
         await context.include(NAME)
 
@@ -42,17 +41,14 @@ def _drivers(report: GpuReport) -> str:
     return ". ".join(gpus) or "It has no GPU"
 
 
-def _problem(found: Passthrough, wanted: Collection[str], node: str) -> str:
-    """Return why passthrough does not work, and what to do. Empty: it works, or may after a reboot.
-
-    `wanted` has the PCI IDs that vfio-pci should hold.
-    """
+def _problem(found: Passthrough, wanted: PassedDevices, node: str) -> str:
+    """Return why passthrough does not work, and what to do. Empty: it works, or may after a reboot."""
     if not found.is_iommu_on and found.is_off_in_firmware:
         return (
             "The IOMMU is off in the firmware. Turn on VT-d (Intel) or AMD-Vi in the firmware setup of "
             f"{node}, at its next reboot"
         )
-    if found.awaits_reboot:
+    if wanted.awaits_reboot:
         return ""
     if not found.is_iommu_on and found.off_argument:
         return (
@@ -64,23 +60,9 @@ def _problem(found: Passthrough, wanted: Collection[str], node: str) -> str:
             f"The IOMMU is off. `dmesg | grep -e DMAR -e AMD-Vi` on {node} shows why. Correct that, and "
             "reboot it"
         )
-    if missed := _without_vfio(found.report, wanted):
-        return (
-            f"The IOMMU is on, but {VFIO} does not hold {listed(missed)}. Look for another "
-            f"`options {VFIO}` in /etc/modprobe.d on {node}, or for an earlier driver, and reboot it"
-        )
+    if missed := [f"{device.id} ({device.driver or 'no driver'} does)" for device in wanted.not_held]:
+        return f"The IOMMU is on, but {VFIO} does not hold {listed(missed)}. {NOT_TAKEN}, and reboot {node}"
     return ""
-
-
-def _without_vfio(report: GpuReport, wanted: Collection[str]) -> list[str]:
-    """Return those of the `wanted` PCI IDs that belong to a GPU, and that vfio-pci does not hold.
-
-    A card's USB controller does not count: its driver loads first, and lets go of it when a guest starts.
-    """
-    functions = (part for gpu in report.gpus for part in gpu.functions if part.kind in ("display", "audio"))
-    return sorted(
-        {part.id for part in functions if part.id in wanted and report.drivers[part.address] != VFIO}
-    )
 
 
 async def _check_gpu(context: Context) -> str:
@@ -95,19 +77,19 @@ async def _check_gpu(context: Context) -> str:
     then = f"Then run `provd host repair {node}`"
     if not access.joins(context.host) or access.credentials.key is None:
         then = f"provd cannot check it again, so run `provd host unfinished {node} --dismiss {NAME}` then"
+    ids = context.services[HostProfiles].of(context.host).pci_passthrough or ()
     try:
         with reading(node, "its GPUs", silence=RETRY_LOGIN_SECONDS):
             found = await read_passthrough(context.run)
+            wanted = await read_devices(context.run, ids)
     except (ProfileFailed, ReadTimedOut) as exc:
         message = f"provd could not read the IOMMU and the GPUs: {exc}. Check the host. {then}"
         raise context.incomplete(Event.PROFILE_FAILED, message) from exc
-    profile = context.services[HostProfiles].of(context.host)
-    wanted = profile.pci_passthrough or ()
-    drivers = _drivers(found.report)
+    drivers = ". ".join(filter(None, [_drivers(found.report), capitalized(wanted.absence)]))
     if problem := _problem(found, wanted, node):
         raise context.incomplete(Event.PROFILE_FAILED, f"{problem}. {then}. {drivers}")
     message = f"The IOMMU is {'on' if found.is_iommu_on else 'off'}. {drivers}"
-    if found.is_iommu_on and not _without_vfio(found.report, wanted):
+    if found.is_iommu_on and not wanted.not_held:
         await context.report(Event.PROFILE_GPU_CHECKED, message)
         return message
     message += f". Passthrough needs a reboot of {node}"

@@ -63,7 +63,7 @@ _MAY_HAVE_CLUSTER = (
 async def _confirm(context: Context) -> str:
     """Wait until an operator confirms a new machine, unless it is known or new machines are trusted.
 
-    Anyone can have the host's MAC address, and the next steps let the machine into the cluster. Raises
+    Anyone can have the host's MAC address, and the next steps give the machine secrets. Raises
     `DeadlinePassed` when only `JOIN_TIME` is left of the temporary key's lifetime.
     """
     app_state = context.app_state

@@ -28,10 +28,11 @@ from provd.host_os.restore.kernel.next_boot import keep_nic_drivers, pin_nic_nam
 from provd.host_os.restore.operation_plan import restore_plan
 from provd.operations.context import Context
 from provd.operations.step import Step
-from provd.provisioning.rebuild.steps import gpu
+from provd.provisioning.rebuild.steps import gpu, join
 from provd.proxmox.read.guests import output_of
 from provd.proxmox.ssh.shell import shell
 from provd.store import images
+from provd.store.updates import pending
 
 ANSWER_SECONDS = 60.0
 BOOT_CHECK_SECONDS = 1800.0
@@ -118,9 +119,16 @@ def _needs_free_repository(context: Context) -> bool:
 async def _apply_profile(state: State, context: Context) -> str:
     """Apply those parts of the host's profile that belong to `state`: before or after the join.
 
-    Parts that download are left out while the downloads are postponed.
+    Parts that download are left out while the downloads are postponed. A new system has nothing to remove.
     """
-    steps = context.services[HostSetup].steps(context.host, context.operation.id)
+    is_new = context.has_temporary_key
+    host = context.host
+    has_secrets = context.services[HostProfiles].of(host).has_secrets
+    steps = context.services[HostSetup].steps(
+        host, context.operation.id, context.run_name, removes=not is_new
+    )
+    if is_new and has_secrets:  # A host that joins no cluster has no step for this.
+        await join.CONFIRM.do(context)
     if any(step.downloads and step.state is state for step in steps) and await uplink.are_downloads_postponed(
         context
     ):
@@ -148,7 +156,7 @@ async def _secure_nics(context: Context) -> None:
     """Make sure that the host's NICs keep their drivers and names after a reboot, and log what was undone."""
     if taken_back := await keep_nic_drivers(context.run):
         await context.report(Event.PROFILE_FAILED, taken_back, Level.WARNING)
-    await pin_nic_names(context.run)
+    await pin_nic_names(context.run, is_new=context.has_temporary_key)
 
 
 async def _reboot_if_needed(context: Context) -> str:
@@ -181,6 +189,7 @@ async def _check_restart(context: Context) -> str:
     if not await _ask_node(context, shell(RESTART_WANTED)):
         return Idle("none is needed")
     node = context.node
+    await context.app_state.change(lambda change: pending.request_restart(change.db, context.host_id))
     await context.mark_unfinished(
         CHECK_RESTART.name, "provd has not checked its next boot. Repair it before a reboot."
     )

@@ -1,9 +1,12 @@
 """The owner's script: its environment, its output, and which version has run."""
 
 import json
+import secrets
 import sys
+from contextlib import nullcontext, suppress
 
 import pytest
+import trio
 
 from provd.config.yaml_file import Document
 from provd.domain.errors import ScriptFailed
@@ -22,6 +25,10 @@ def host(tmp_path):
     return host
 
 
+async def run_once(run, path, environment):
+    return await run_on_host(run, path, environment, secrets.token_hex(4))
+
+
 def script(tmp_path, text):
     (tmp_path / "setup.sh").write_bytes(text.encode())
     return tmp_path / "setup.sh"
@@ -35,11 +42,15 @@ async def test_variables_stay_text_and_out_of_the_command(host, tmp_path):
         return await host.run(command, stdin)
 
     path = script(tmp_path, f"#!{sys.executable}\nimport json, os\nprint(json.dumps(dict(os.environ)))\n")
-    await run_on_host(run, path, TEXTS)
+    await run_once(run, path, TEXTS)
 
     assert json.loads(host.read("var/log/provd-script.log")).items() >= TEXTS.items()
     assert "touch hit" not in "".join(commands)
-    assert set(host.files()) == {"var/log/provd-script.log", "var/lib/provd-script-version"}
+    assert set(host.files()) == {
+        "var/log/provd-script.log",
+        "var/lib/provd-script-version",
+        "var/lib/provd-script-run",
+    }
 
 
 def test_a_file_has_its_variables_as_written_and_a_host_adds_its_own(tmp_path):
@@ -55,9 +66,9 @@ async def test_a_failure_has_the_last_lines_of_this_run_apart_from_its_message(h
     host.put("var/log/provd-script.log", "an earlier run\n")
     path = script(tmp_path, "#!/bin/sh\nprintf '1%%\\r9%%\\n\\033[2Jsecret\\n' >&2; exit 32\n")
     with pytest.raises(ScriptFailed) as short:
-        await run_on_host(host.run, path, {})
+        await run_once(host.run, path, {})
     with pytest.raises(ScriptFailed) as long:
-        await run_on_host(host.run, script(tmp_path, "#!/bin/sh\nseq 100000; false\n"), {})
+        await run_once(host.run, script(tmp_path, "#!/bin/sh\nseq 100000; false\n"), {})
 
     assert (str(short.value), short.value.output) == ("exit status 32", "9%\n\\x1b[2Jsecret")
     assert long.value.output.split() == [str(number) for number in range(99981, 100001)]
@@ -66,19 +77,44 @@ async def test_a_failure_has_the_last_lines_of_this_run_apart_from_its_message(h
 async def test_only_a_success_with_the_same_text_and_variables_counts_as_run(host, tmp_path):
     path = script(tmp_path, '#!/bin/sh\n[ ! -e "$PROVD_ROOT/broken" ]\n')
     assert await script_drift(host.run, path, TEXTS)
-    await run_on_host(host.run, path, TEXTS)
+    await run_once(host.run, path, TEXTS)
     assert await script_drift(host.run, path, TEXTS) == []
     assert await script_drift(host.run, path, {})
 
     host.put("broken", "")
     with pytest.raises(ScriptFailed):
-        await run_on_host(host.run, path, TEXTS)
+        await run_once(host.run, path, TEXTS)
     assert await script_drift(host.run, path, TEXTS)
 
-    await run_on_host(host.run, script(tmp_path, "#!/bin/sh\ntrue\n"), TEXTS)
+    await run_once(host.run, script(tmp_path, "#!/bin/sh\ntrue\n"), TEXTS)
     assert await script_drift(host.run, script(tmp_path, "#!/bin/sh\n:\n"), TEXTS)
 
 
 async def test_a_script_from_windows_runs(host, tmp_path):
-    await run_on_host(host.run, script(tmp_path, "\ufeff#!/bin/sh\r\necho ran\r\n"), {})
+    await run_once(host.run, script(tmp_path, "\ufeff#!/bin/sh\r\necho ran\r\n"), {})
     assert (host.root / "var/log/provd-script.log").read_bytes() == b"ran\n"
+
+
+@pytest.mark.parametrize(
+    ("ending", "failure"), [("true", ""), ("exit 3", "exit status 3"), ("kill -9 $PPID", "must not reboot")]
+)
+async def test_a_repeated_request_gets_the_result_of_the_first_start(host, tmp_path, ending, failure):
+    path = script(tmp_path, f"#!/bin/sh\necho started\n{ending}\n")
+    with suppress(ScriptFailed):
+        await run_on_host(host.run, path, TEXTS, "first")
+
+    with pytest.raises(ScriptFailed, match=failure) if failure else nullcontext():
+        await run_on_host(host.run, path, TEXTS, "first")
+
+    assert host.read("var/log/provd-script.log") == "started\n"
+    assert not host.files("var/")
+    await run_on_host(host.run, script(tmp_path, "#!/bin/sh\necho again\n"), TEXTS, "second")
+    assert host.read("var/log/provd-script.log") == "started\nagain\n"
+
+
+async def test_a_repetition_waits_for_the_script_that_still_runs(host, tmp_path):
+    path = script(tmp_path, "#!/bin/sh\necho started; head -c 50000000 /dev/zero | cksum >/dev/null\n")
+    async with trio.open_nursery() as nursery:
+        for _ in range(3):
+            nursery.start_soon(run_on_host, host.run, path, {}, "first")
+    assert host.read("var/log/provd-script.log") == "started\n"

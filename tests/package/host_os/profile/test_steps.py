@@ -39,12 +39,13 @@ def host(tmp_path: Path) -> FakeRoot:
         host.put(f"{SOURCES}/{name}.sources", text + KEYRING)
     host.put("proc/cmdline", "BOOT_IMAGE=/boot/vmlinuz root=/dev/mapper/pve-root ro quiet\n")
     host.put("etc/kernel/cmdline", "root=ZFS=rpool/ROOT/pve-1 boot=zfs quiet\n")
+    host.put("proc/mounts", "")
     for program in ("apt-get", "update-grub", "proxmox-boot-tool", "systemctl", "zpool"):
         host.program(program)
     return host
 
 
-async def apply(host: FakeRoot, profile: Profile) -> list[str]:
+async def apply(host: FakeRoot, profile: Profile, **known) -> list[str]:
     """What each step changed. It has found that drift before. Taken again, it changes nothing."""
 
     async def run(command: str, stdin: bytes = b"") -> Completed:
@@ -53,7 +54,7 @@ async def apply(host: FakeRoot, profile: Profile) -> list[str]:
         return done
 
     changes = []
-    for step in steps_of(profile):
+    for step in steps_of(profile, removes=True, **known):
         files = host.files("run/calls")
         drift = await step.compare(run)
         assert host.files("run/calls") == files
@@ -142,6 +143,52 @@ async def test_a_removed_kernel_argument_does_not_stay_in_the_installers_file(ho
     assert host.read(path) == 'GRUB_CMDLINE_LINUX="$GRUB_CMDLINE_LINUX intel_iommu=off nomodeset"\n'
 
 
+async def test_deleted_arguments_and_keys_go_and_those_of_the_owner_stay(host):
+    host.put("etc/kernel/cmdline", "root=ZFS=rpool nosmt hugepages=4\n")
+    host.put("root/.ssh/authorized_keys2", "ssh-ed25519 AAAA owner\n")
+    before = host.files("run/")
+    arguments = ("nosmt", "hugepagesz=1G", "hugepages=4", "hugepagesz=2M", "hugepages=4")
+    await apply(host, Profile(kernel_arguments=arguments, ssh_keys=("ssh-ed25519 BBBB me",)))
+    host.put("proc/cmdline", host.read("etc/kernel/cmdline"))
+    (host.root / "run/provd-restart-wanted").unlink()
+
+    assert len(await apply(host, Profile())) == 2
+
+    assert host.files("run/", "proc/cmdline") | {"proc/cmdline": before["proc/cmdline"]} == before
+    assert "the removal of the kernel argument hugepagesz=1G" in host.read("run/provd-restart-wanted")
+
+
+@pytest.mark.parametrize(("has_restored", "kept"), [(False, ""), (True, " nomodeset")])
+async def test_the_file_of_an_earlier_release_is_the_profiles_unless_a_rebuild_wrote_it(
+    host, has_restored, kept
+):
+    line = 'GRUB_CMDLINE_LINUX_DEFAULT="$GRUB_CMDLINE_LINUX_DEFAULT nomodeset"'
+    host.put("etc/default/grub.d/provd-profile.cfg", f"# Added by provd: nomodeset\n{line}\n")
+    host.put("etc/kernel/cmdline", "root=ZFS=rpool nomodeset\n")
+    for profile in (Profile(), Profile(kernel_arguments=("nosmt",)), Profile()):
+        await apply(host, profile, has_restored_arguments=has_restored)
+        wanted = f"{kept}{' nosmt' if profile.kernel_arguments else ''}"
+        grub = await host.run(
+            "for f in etc/default/grub.d/*.cfg; do [ ! -e $f ] || . ./$f; done; "
+            'echo "$GRUB_CMDLINE_LINUX_DEFAULT"'
+        )
+        assert (host.read("etc/kernel/cmdline"), grub.stdout) == (f"root=ZFS=rpool{wanted}\n", f"{wanted}\n")
+
+
+@pytest.mark.skipif(shutil.which("dpkg-query") is None, reason="needs dpkg")
+async def test_a_package_that_another_one_provides_is_installed(host):
+    usual = "Version: 1\nArchitecture: all\nMaintainer: x\nDescription: x\n"
+    paragraph = f"Package: {{}}\nStatus: {{}}\n{usual}Provides: {{}}\n\n"
+    host.put(
+        "dpkg/status",
+        paragraph.format("bind9-dnsutils", "install ok installed", "dig (= 1), dnsutils")
+        + paragraph.format("mawk", "deinstall ok config-files", "awk"),
+    )
+    host.program("dpkg-query", f'exec {shutil.which("dpkg-query")} --admindir "$PROVD_ROOT/dpkg" "$@"\n')
+    profile = Profile(packages=("dnsutils", "dig", "awk", "dns"))
+    assert [setting for setting, _, _ in await drift_of(host, profile)] == ["package awk", "package dns"]
+
+
 async def test_time_servers_dns_and_keys(host: FakeRoot) -> None:
     """They replace the defaults, and leave the lines of others."""
     host.put("etc/chrony/chrony.conf", "pool 2.debian.pool.ntp.org iburst\nsourcedir /etc/chrony/sources.d\n")
@@ -158,18 +205,6 @@ async def test_time_servers_dns_and_keys(host: FakeRoot) -> None:
     keys = host.read("root/.ssh/authorized_keys2").splitlines()
     assert keys[0] == "restrict ssh-ed25519 AAAA provd-operation-1"
     assert keys[2:4] == ["ssh-ed25519 BBBB me", "ssh-ed25519 CCCC you"]
-
-
-async def test_devices_for_guests(host: FakeRoot) -> None:
-    """vfio-pci takes them before the drivers of the host, after a restart."""
-    host.program("update-initramfs")
-    for folder in ("modprobe.d", "modules-load.d"):
-        (host.root / "etc" / folder).mkdir()
-    assert await apply(host, Profile(pci_passthrough=("10de:2684", "10de:22ba"))) == ["10de:2684,10de:22ba"]
-    options = host.read("etc/modprobe.d/provd-passthrough.conf").splitlines()
-    assert options[0] == "options vfio-pci ids=10de:2684,10de:22ba"
-    assert "softdep nvidia pre: vfio-pci" in options
-    assert "run/provd-restart-wanted" in host.files()
 
 
 async def test_a_certificate_for_the_name_of_the_host(host: FakeRoot) -> None:

@@ -33,6 +33,7 @@ def host(tmp_path):
     host.program("zfs", '[ "$2" = tank ]\n')
     host.program("vgs")
     host.program("lvs", '[ "$1" = pve/data ]\n')
+    host.put("proc/mounts", "rpool/ROOT/pve-1 / zfs rw 0 0\nrpool/var-lib-vz /var/lib/vz zfs rw 0 0\n")
     define(host)
     return host
 
@@ -58,8 +59,12 @@ async def drift(host, storage):
         (THIN, "lvmthin vms --vgname pve --thinpool data --content images"),
         (NAS, "nfs nas --server nas.lan --export /my files/$(id) --content backup"),
         (ProfileStorage(id="own", path="/run", content=("iso",)), "dir own --path /run --content iso"),
+        (
+            evolve(NAS, export="/a", options="vers=4.1"),
+            "nfs nas --server nas.lan --export /a --options vers=4.1 --content backup",
+        ),
     ],
-    ids=["ZFS", "thin", "NFS", "directory"],
+    ids=["ZFS", "thin", "NFS", "directory", "options"],
 )
 async def test_a_missing_definition_is_added_for_this_node(host, storage, options):
     [(setting, old, _, stays)] = await drift(host, storage)
@@ -78,9 +83,8 @@ async def test_an_existing_definition_only_gets_the_node(host):
         ("content of storage nas", "iso", "backup", True),
     ]
 
-    said = await set_up_storage(host.run, NAS, AsyncMock())
+    await set_up_storage(host.run, NAS, AsyncMock())
 
-    assert "the storage nas stays nfs 192.0.2.9" in said
     assert changes(host) == ["pvesm set nas --nodes pve1,pve2,pve3 --digest abc"]
 
 
@@ -121,6 +125,7 @@ async def test_a_node_that_is_added_at_the_same_time_stays(host):
         (NAS, NAS_ROW | {"storage": "synology"}, "as synology. Use that"),
         (evolve(TANK, id="vms"), TANK_ROW, "zfspool tank as tank. Use that"),
         (evolve(TANK, disks=("WX1",)), TANK_ROW | {"pool": "other"}, "storage tank is zfspool other"),
+        (evolve(NAS, export="/"), TANK_ROW, "refuses the export /"),
     ],
     ids=[
         "pool",
@@ -131,6 +136,7 @@ async def test_a_node_that_is_added_at_the_same_time_stays(host):
         "same export",
         "same pool",
         "new pool",
+        "root export",
     ],
 )
 async def test_a_storage_that_cannot_work_changes_nothing(host, storage, row, words):
@@ -162,6 +168,66 @@ async def test_an_export_that_the_node_cannot_mount_is_a_failure(host):
     host.program(
         "pvesm", 'echo "mount error: access denied by server" >&2; echo "Name Type\nnas nfs inactive"\n'
     )
-    assert await drift(host, NAS) == [("storage nas", "inactive", "active", True)]
-    with pytest.raises(ProfileFailed, match="cannot mount it: mount error: access denied by server"):
-        await set_up_storage(host.run, NAS, AsyncMock())
+    [found] = await storage_drift(host.run, NAS, AsyncMock())
+    assert str(found).startswith(
+        "storage nas is still inactive, not active: the node cannot mount it: mount error: access denied"
+    )
+
+
+DUMPS = ProfileStorage(id="dumps", path="/mnt/my-data/pve", content=("backup",))
+MOUNTED = "/dev/sdb1 /mnt/my-data ext4 rw 0 0\n"
+
+
+@pytest.mark.parametrize(
+    ("file", "text"),
+    [
+        ("etc/fstab", "# /dev/sdc /mnt/my-data/pve ext4\n  UUID=1\t/mnt/my-data/\text4 nofail 0 2\n"),
+        ("etc/systemd/system/data.mount", "[Mount]\nWhere=/mnt/my-data\n"),
+        ("datasets", "tank/data\t/mnt/my-data\ton\ntank/off\t/mnt/my-data/pve\toff\n"),
+    ],
+    ids=["fstab", "unit", "dataset"],
+)
+async def test_a_directory_on_another_file_system_needs_its_mount(host, file, text):
+    host.program("zfs", 'cat "$PROVD_ROOT/datasets"\n')
+    host.put("mnt/my-data/pve/file", "")
+    host.put(file, text)
+    with pytest.raises(ProfileFailed, match="/mnt/my-data is not mounted"):
+        await set_up_storage(host.run, DUMPS, AsyncMock())
+    assert await drift(host, DUMPS) == [("storage dumps", "", "dir /mnt/my-data/pve", True)]
+
+    host.put("proc/mounts", host.read("proc/mounts") + MOUNTED)
+    await set_up_storage(host.run, DUMPS, AsyncMock())
+
+    assert changes(host)[0].endswith("--is_mountpoint /mnt/my-data")
+
+
+async def test_a_link_leads_to_its_file_system_and_the_root_pool_is_the_system(host):
+    host.put("proc/mounts", host.read("proc/mounts") + MOUNTED)
+    for directory in ("mnt/my-data/pve", "var/lib/vz/own"):
+        host.put(f"{directory}/file", "")
+    (host.root / "backups").symlink_to("mnt/my-data/pve")
+    for path in ("/backups", "/var/lib/vz/own"):
+        await set_up_storage(host.run, evolve(DUMPS, path=path), AsyncMock())
+    assert [call.partition("pve3")[2] for call in changes(host)] == [" --is_mountpoint /mnt/my-data", ""]
+
+
+async def test_a_node_is_not_added_to_a_definition_that_could_fill_its_system_disk(host):
+    host.put("proc/mounts", MOUNTED)
+    host.put("mnt/my-data/pve/file", "")
+    row = {"storage": "dumps", "type": "dir", "path": DUMPS.path, "content": "backup", "nodes": "pve1"}
+    define(host, row | {"is_mountpoint": "no"})
+    with pytest.raises(ProfileFailed, match="pvesm set dumps --is_mountpoint /mnt/my-data`"):
+        await set_up_storage(host.run, DUMPS, AsyncMock())
+    define(host, row | {"is_mountpoint": "/mnt/my-data"})
+    assert await set_up_storage(host.run, DUMPS, AsyncMock()) == "added pve3 to its nodes"
+
+
+async def test_options_and_sparse_of_an_existing_definition_stay(host):
+    define(host, NAS_ROW | {"options": "soft,vers=4.1"}, TANK_ROW)
+    assert await drift(host, evolve(NAS, options="vers=4.1")) == []
+    assert await drift(host, evolve(NAS, options="vers=3")) == [
+        ("options of storage nas", "soft,vers=4.1", "vers=3", True)
+    ]
+    assert await drift(host, evolve(TANK, sparse=True)) == [
+        ("sparse volumes of storage tank", "no", "yes", True)
+    ]

@@ -362,7 +362,7 @@ async def test_a_kernel_argument_does_not_either(old, new):
     new.program("modprobe", "echo r8169")
     with pytest.raises(ProfileFailed, match="turned off module_blacklist"):
         await actions.restore_files(new.run, await old.plan())
-    assert new.read("etc/default/grub.d/provd-profile.cfg").endswith(' nosmt"\n')
+    assert new.read("etc/default/grub.d/provd-old.cfg").endswith(' nosmt"\n')
 
 
 async def test_a_kernel_without_the_driver_is_not_started(new):
@@ -397,11 +397,27 @@ async def test_a_kernel_argument_is_removed_from_the_file_that_has_it(new):
 async def test_the_cards_keep_their_names_in_another_kernel(new, is_new):
     with_driver(new, "r8169", "up")
     new.put(f"boot/vmlinuz-{'7.0.2-1-pve' if is_new else KERNEL}", "")
-    await pin_nic_names(new.run)
+    await pin_nic_names(new.run, is_new=False)
     links = [file.read_text() for file in new.root.glob("usr/local/lib/systemd/network/*")]
     assert links == (
         ["[Match]\nMACAddress=02:00:00:00:00:01\nType=ether\n\n[Link]\nName=eno1\n"] if is_new else []
     )
+
+
+async def test_a_new_system_pins_each_card_with_a_fixed_address_also_in_its_initrd(new):
+    with_driver(new, "r8169", "up")
+    for number, (name, marker) in enumerate(
+        {"unused": "", "random": "addr_assign_type", "wlan0": "wireless"}.items()
+    ):
+        new.put(f"sys/class/net/{name}/address", f"02:00:00:00:01:0{number}\n")
+        new.put(f"sys/class/net/{name}/device/uevent", "")
+        new.put(f"sys/class/net/{name}/{marker or 'mtu'}", "1\n")
+    for _ in range(2):
+        await pin_nic_names(new.run, is_new=True)
+    links = sorted(file.name for file in new.root.glob("usr/local/lib/systemd/network/*"))
+    assert links == ["50-pmx-eno1.link", "50-pmx-unused.link"]
+    assert new.calls().count("update-initramfs -u -k all") == 1
+    assert (await new.run("etc/initramfs-tools/hooks/provd-link-files prereqs")).exit_status == 0
 
 
 @pytest.mark.parametrize(("modinfo", "done"), [("", f"turned off /{BLACKLIST}"), ("exit 1", "has pinned")])

@@ -56,7 +56,12 @@ def confirmation(facts: RebuildFacts) -> Check | None:
     """Announce that the operation will wait until the owner confirms the machine, and how to avoid that."""
     choices = facts.choices
     joins = facts.survey is not None or bool(choices.new_cluster)
-    if not (facts.confirms_new_machines and joins) or choices.vouches_for_machine or facts.manual_install:
+    gets_secrets = joins or facts.profile.has_secrets
+    if (
+        not (facts.confirms_new_machines and gets_secrets)
+        or choices.vouches_for_machine
+        or facts.manual_install
+    ):
         return None
     stored = HostIdentity(known=facts.known_machine, confirmed=facts.is_machine_confirmed)
     running = facts.machine if facts.machine is not None and facts.machine.has(facts.host.mac) else None
@@ -74,7 +79,8 @@ def confirmation(facts: RebuildFacts) -> Check | None:
     return warning(
         "confirmation",
         f"provd does not know the machine of {facts.name}. It installs the one with the MAC address "
-        f"{facts.host.mac}, and then waits until you confirm it, before it joins the cluster.",
+        f"{facts.host.mac}, and then waits until you confirm it, before it "
+        f"{'joins the cluster' if joins else 'gets the script or key of its profile'}.",
         advice=f"Confirm it as soon as `provd machine list` shows it. To avoid that wait, {ways}.",
     )
 
