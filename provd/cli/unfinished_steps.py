@@ -42,10 +42,10 @@ def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> No
         click.echo(
             f"It is in maintenance. To end it: provd host maintenance {found['hostname']} off", err=True
         )
-    elif rows:
-        click.echo(
-            unfinished["cannot_repair"] or f"To resolve this: provd host repair {found['hostname']}", err=True
-        )
+    elif rows and unfinished["cannot_repair"]:
+        click.echo(unfinished["cannot_repair"], err=True)
+    elif any("provd host apply-profile" not in message for _, message in rows):  # A repair confirms no disks.
+        click.echo(f"To resolve this: provd host repair {found['hostname']}", err=True)
 
 
 @click.command()

@@ -12,6 +12,7 @@ from provd.config import yaml_syntax
 from provd.config.dotted_keys import GIVEN_TWICE, Nesting
 from provd.config.yaml_types import Unquoted, WordInBraces, typed
 from provd.domain.errors import ConfigError
+from provd.domain.provisioning.profile import LONGEST_VARIABLE
 from provd.domain.text import input_parser
 from provd.domain.text.input_parser import InputErrors, KeyPath, show_path
 from provd.system.small_files import error_reason, read_at_most, read_file
@@ -29,6 +30,10 @@ ADVICE = {
     "cannot start any token": "remove it, or put the text in quotes",
 }
 """Advice to add to a syntax error, by words in PyYAML's message."""
+WRONG_VARIABLE = (
+    'has an entry that is not like `NAME: "text"`. A name has letters, digits and _, and is used once. '
+    f"The text has at most {LONGEST_VARIABLE} characters"
+)
 SPLIT_BY_COMMA = (
     "has a comma in a value with =, where YAML would split it. Put that value in quotes, or a space after "
     "the comma if it separates two values"
@@ -45,8 +50,12 @@ class Problem:
 
     def show(self, source: Path) -> str:
         """Format the problem as `file:line: key: reason`."""
-        key = f"{show_path(self.path)}: " if self.path else ""
-        return f"{source}:{self.line}: {key}{self.reason}"
+        path, reason = self.path, self.reason
+        # Everybody sees these errors, and a missing space or quote makes a key of a variable's value.
+        if path[-3:-1] == ("profile", "variables"):
+            path, reason = path[:-1], WRONG_VARIABLE
+        key = f"{show_path(path)}: " if path else ""
+        return f"{source}:{self.line}: {key}{reason}"
 
 
 class Document:
@@ -168,7 +177,7 @@ class Document:
         """Add a problem for each comma without a space that ends an unquoted `NAME=VALUE`."""
         for node, following in pairwise(nodes):
             is_setting = isinstance(node, yaml.ScalarNode) and node.style is None and "=" in node.value
-            if is_setting and following.start_mark.index == node.end_mark.index + len(","):
+            if is_setting and yaml_syntax.follows_comma(following):
                 self.problems.append(Problem(node.end_mark.line + 1, path, SPLIT_BY_COMMA))
 
     def line(self, path: KeyPath) -> int:

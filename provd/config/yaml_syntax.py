@@ -40,6 +40,10 @@ def has_anchor(node: yaml.Node) -> bool:
     return str(node.start_mark.buffer).startswith("&", node.start_mark.pointer)
 
 
+def follows_comma(node: yaml.Node) -> bool:
+    return str(node.start_mark.buffer).endswith(",", 0, node.start_mark.pointer)
+
+
 def yaml_error(mark: yaml.Mark, reason: str) -> yaml.MarkedYAMLError:
     """Return a YAML error with this reason at the position `mark`."""
     return yaml.MarkedYAMLError(problem=reason, problem_mark=mark)

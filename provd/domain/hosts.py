@@ -306,9 +306,6 @@ class Host:
 
     needs: MachineNeeds = NO_NEEDS
 
-    has_restored_arguments: bool = False
-    """A rebuild before 0.12.0 has put the owner's kernel arguments into the file for those of a profile."""
-
     address_used_at: datetime | None = None
     """Since when provd knows that a system of it has had the option `address`. None: none has yet."""
 

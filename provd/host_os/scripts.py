@@ -138,7 +138,7 @@ ours="$(sed -n {PRINT_OUR_KEYS} "$keys" 2>/dev/null | sort -u)"
 [ "$ours" != "$(printf '%s\\n' "$@" | sort -u)" ] || exit 0
 mkdir -p "${{keys%/*}}"
 {{
-    [ ! -f "$keys" ] || sed '{_OUR_KEYS}d' "$keys"
+    [ ! -f "$keys" ] || sed '{_OUR_KEYS}d' "$keys" | awk 1
     [ $# = 0 ] || printf '%s\\n' '{KEYS_BEGIN}' "$@" '{KEYS_END}'
 }} >"$keys.provd-new"
 put "$keys"

@@ -43,7 +43,6 @@ Ignored ones have a separate, equal limit.
 _HOST = """
     SELECT h.id, hostname, mac, server_type, options, state, state_since, registered_at, ip, hardware_id,
            memory_mib, armed_until, protected, layout, needs, address_used_at, declared, learned,
-           has_restored_arguments,
            EXISTS (SELECT 1 FROM registrations AS r WHERE r.host_id = h.id) AS inventory_pending,
            (SELECT expires_at FROM retries AS r WHERE r.host_id = h.id) AS retry_until
       FROM hosts AS h

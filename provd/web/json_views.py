@@ -20,7 +20,7 @@ from provd.domain.health import Contact, Status
 from provd.domain.hosts import Host, HostId, HostOptions, OperationId, Sighting
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
-from provd.domain.provisioning.hidden_variables import hidden
+from provd.domain.provisioning.hidden_secrets import hidden
 from provd.domain.provisioning.products import Product
 from provd.domain.updates.packages import Obstacle
 from provd.monitoring.health.nodes import NodeReport

@@ -51,16 +51,13 @@ def add(client: Client, /, vmid: int, output: str, **chosen: str) -> None:
 @servers.command()
 @guest_argument
 @role_argument
+@click.option("--storage", metavar="ID", default="", help="Deny it only for this storage.")
 @output_option
 @click.pass_obj
-def deny(client: Client, vmid: int, role: str, output: str) -> None:
+def deny(client: Client, /, vmid: int, output: str, **chosen: str) -> None:
     """Say that a guest does not have a listed role."""
-    print_servers(
-        client.request(
-            "POST", f"{PATH}/{vmid}", {"role": role, "denied": True}, returns=views.ServerGuestList
-        ),
-        output,
-    )
+    denial = {**chosen, "denied": True}
+    print_servers(client.request("POST", f"{PATH}/{vmid}", denial, returns=views.ServerGuestList), output)
 
 
 @servers.command()
@@ -88,7 +85,7 @@ def print_servers(found: views.ServerGuestList, output: str) -> None:
         for server in found["servers"]
     ]
     rows += [
-        (str(correction["vmid"]), correction["role"], "", "", "denied by you")
+        (str(correction["vmid"]), correction["role"], correction["storage"], "", "denied by you")
         for correction in found["corrections"]
         if correction["denied"]
     ]

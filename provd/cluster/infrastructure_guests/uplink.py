@@ -93,11 +93,14 @@ async def reaches_repository(run: Callable[[str], Awaitable[Completed]]) -> bool
     return False
 
 
+def catches_up_later(context: Context) -> bool:
+    """Whether a later step of this operation does the downloads, and applies the profile again."""
+    return context.has_unfinished(CATCH_UP) and context.plans(CATCH_UP)
+
+
 async def are_downloads_postponed(context: Context) -> bool:
     """Whether package downloads are postponed: a later step does them, or the node has no uplink yet."""
-    return (context.has_unfinished(CATCH_UP) and context.plans(CATCH_UP)) or bool(
-        await why_no_uplink(context)
-    )
+    return catches_up_later(context) or bool(await why_no_uplink(context))
 
 
 async def wait_for_uplink(context: Context) -> None:

@@ -144,8 +144,8 @@ def _unknown_type(places: Places, plan: GuestPlan, share: ProvidedStorage) -> Ch
     below = places.storages.get(storage.base, storage)
     users = [use.guest for use in uses if use.guest.vmid not in running]
     # A guest cannot serve its own disks.
-    suspects = places.infrastructure_guests.may_serve_storage(
-        running.keys() - {use.guest.vmid for use in uses}
+    suspects = places.infrastructure_guests.may_serve(
+        storage.id, running.keys() - {use.guest.vmid for use in uses}
     )
     if not (below.hides_server and users and suspects):
         return None

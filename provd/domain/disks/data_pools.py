@@ -91,7 +91,7 @@ def _unequal(storage: ProfileStorage, disks: Sequence[Disk]) -> str:
             return (
                 f"{listed([disk.described for disk in group])} differ in size, which Proxmox VE refuses. "
                 f"Name disks of one size. Or create the pool {storage.pool} on the node with "
-                "`zpool create -f`, and apply the profile"
+                "`zpool create -f -o ashift=12` and their links in /dev/disk/by-id, and apply the profile"
             )
     return ""
 

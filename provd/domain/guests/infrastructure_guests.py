@@ -143,7 +143,7 @@ class KnownGuest:
 
 NAME_THE_SERVER = (
     "If a guest serves it, run `provd cluster servers add VMID storage --storage {storage}`. Otherwise run "
-    "`provd cluster servers deny VMID storage` for each."
+    "`provd cluster servers deny VMID storage --storage {storage}` for each."
 )
 """The advice for a storage of an unknown type."""
 
@@ -293,7 +293,8 @@ class InfrastructureGuests:
         found = [
             ((list(RoleEvidence).index(proof), guest.is_off), guest.vmid, proof)
             for guest in self._candidates_for(service)
-            if (proof := guest.proof_for(service)) and not self._is_denied(guest.vmid, service.role)
+            if (proof := guest.proof_for(service))
+            and not self._is_denied(guest.vmid, service.role, service.storage)
         ]
         return {vmid: proof for rank, vmid, proof in found if rank == min(found)[0]}
 
@@ -310,9 +311,9 @@ class InfrastructureGuests:
             and not self._is_denied(vmid, role)
         }
 
-    def may_serve_storage(self, vmids: Iterable[int]) -> set[int]:
-        """Return those of the guests of which the owner has not denied that they serve a storage."""
-        return {vmid for vmid in vmids if not self._is_denied(vmid, InfrastructureRole.STORAGE)}
+    def may_serve(self, storage: str, vmids: Iterable[int]) -> set[int]:
+        """Return those of the guests of which the owner has not denied that they serve this storage."""
+        return {vmid for vmid in vmids if not self._is_denied(vmid, InfrastructureRole.STORAGE, storage)}
 
     def completed(self, service: Service) -> Service:
         """Return the service with missing IP and MAC addresses filled in from earlier observations.
@@ -425,9 +426,10 @@ class InfrastructureGuests:
         """The owner's corrections that give an existing guest a role."""
         return [entry for entry in self.corrections if not entry.is_denied and entry.vmid in self.candidates]
 
-    def _is_denied(self, vmid: int, role: InfrastructureRole | None) -> bool:
-        """Whether the owner has said that the guest does not have this role."""
-        return any(entry.is_denied and (entry.vmid, entry.role) == (vmid, role) for entry in self.corrections)
+    def _is_denied(self, vmid: int, role: InfrastructureRole | None, storage: str = "") -> bool:
+        """Whether the owner has said that the guest does not have this role, at all or for this storage."""
+        denials = (entry for entry in self.corrections if entry.is_denied and entry.storage in ("", storage))
+        return any((entry.vmid, entry.role) == (vmid, role) for entry in denials)
 
     def _is_about(self, added: Correction, service: Service) -> bool:
         """Whether the owner's correction refers to this service, by its role and its storage or address.

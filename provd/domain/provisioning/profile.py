@@ -17,10 +17,12 @@ from provd.domain.text.patterns import matching
 from provd.domain.text.printable import AnyText
 
 LONGEST_VARIABLE = 10_000
+HIDDEN = "***"
+"""Stands for a secret in a host's options."""
 
 
 def parse_subscription_key(text: str) -> str:
-    if not re.fullmatch(r"pve[1248][cbsp]-(arm-)?[0-9a-f]{10}", text):
+    if text != HIDDEN and not re.fullmatch(r"pve[1248][cbsp]-(arm-)?[0-9a-f]{10}", text):
         raise Invalid("must be a subscription key of Proxmox VE, like pve2c-0123456789")
     return text
 
@@ -129,3 +131,16 @@ class Profile:
 
 
 NO_PROFILE = Profile()
+
+
+@frozen(kw_only=True)
+class EarlierProfiles:
+    """How provd treats what earlier profiles have written on a host."""
+
+    are_replaced: bool = True
+    """Whether what the present profile lacks is deleted. Otherwise nobody has described the host yet."""
+    kernel_arguments: frozenset[str] = frozenset()
+    """All that provd has recorded as written for them."""
+
+
+REPLACED = EarlierProfiles()

@@ -1,6 +1,7 @@
 """Compares a storage of a profile with the cluster's definitions, for the plan and for the step."""
 
 from collections.abc import Iterator, Mapping
+from shlex import quote
 
 from provd.domain.cluster.cluster import Storage
 from provd.domain.provisioning.drift import Drift
@@ -62,6 +63,18 @@ def conflict(storage: ProfileStorage, node: str, defined: Mapping[str, Storage])
         if is_there and is_same and {*(entry or wanted).content} & {*other.content}:
             return f"the cluster has {described(other)} as {one_line(other.id)}. Use that as its `id`"
     return ""
+
+
+def why_unguarded(entry: Storage, mount_point: str) -> str:
+    """Return why a directory storage below this mount point could fill the system disk, or nothing."""
+    if entry.has_mount_point or not mount_point:
+        return ""
+    shown = one_line(mount_point)
+    return (
+        f"the cluster's definition would fill the system disk whenever {shown} is not mounted. If each of "
+        f"its nodes mounts that, run `pvesm set {entry.id} --is_mountpoint {quote(shown)}`. Otherwise use "
+        "another `id` and `path`"
+    )
 
 
 def kept_differences(storage: ProfileStorage, entry: Storage) -> Iterator[Drift]:

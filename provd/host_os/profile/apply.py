@@ -13,14 +13,15 @@ from provd.domain.hosts import Host, IPAddress
 from provd.domain.operations import Outcome
 from provd.domain.provisioning.network import link_addresses
 from provd.domain.provisioning.products import Product
-from provd.domain.provisioning.profile import Profile
+from provd.domain.provisioning.profile import NO_PROFILE, EarlierProfiles, Profile
 from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.host_os.network import read_management
-from provd.host_os.profile.steps import SCRIPT, SetupStep
+from provd.host_os.profile.steps import KERNEL_ARGUMENTS, REMOVING, SCRIPT, SetupStep
 from provd.host_os.scripts import Run
 from provd.proxmox.context import OperationContext
 from provd.proxmox.ssh.host import HostSsh
+from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.host_os import profile_steps
 
@@ -35,10 +36,18 @@ class HostProfiles:
         """Return a host's current profile."""
         return self.server_types.profile_of(host)
 
-    def describes(self, host: Host) -> bool:
-        """Whether the owner has left out what the host's profile lacks. Its type may be gone instead."""
+    def earlier(self, db: Db, host: Host) -> EarlierProfiles:
+        """Return how provd treats what earlier profiles have written on the host.
+
+        Nothing is deleted if its type is gone, or if it has never had a profile here, as after an import.
+        """
         types = self.server_types
-        return types.of(host) is not None and types.product_of(host) is Product.PVE
+        results = {title: profile_steps.results_of(db, host.id, title) for title in REMOVING}
+        has_type = types.of(host) is not None and types.product_of(host) is Product.PVE
+        return EarlierProfiles(
+            are_replaced=has_type and (self.of(host) != NO_PROFILE or any(results.values())),
+            kernel_arguments=frozenset(" ".join(results[KERNEL_ARGUMENTS]).split()),
+        )
 
     async def links(self, context: OperationContext, ssh: HostSsh) -> Sequence[IPAddress]:
         """Return the host's addresses for the second and further corosync links.

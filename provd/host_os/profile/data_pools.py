@@ -88,7 +88,7 @@ class DataPools:
         if not set(plan.to_confirm) <= set(self.confirmed):
             raise ProfileFailed(
                 f"nobody has confirmed the {plan.described}. Run `provd host apply-profile "
-                f"{self.host.hostname}`, which asks for that"
+                f"{self.host.hostname}`, which asks for that. A script needs --yes"
             )
         level = _LEVELS.get(storage.raid or "", "single")
         disks = [word for pair in identities.items() for word in pair]
@@ -143,7 +143,7 @@ class DataPools:
             identities[disk.device], attachment, contents = await _look(run, disk)
             if user := users.of_disk(disk, attachment):  # It replaces the advice to erase a disk.
                 return evolve(plan, obstacle=f"{user} refers to {disk.described}. {OTHER_DISKS}"), {}
-            if contents and not obstacle:
+            if contents and disk.blank:  # It also replaces the advice to use `zpool create -f`.
                 obstacle = not_blank(disk, one_line(contents))
         return evolve(plan, obstacle=obstacle), identities
 

@@ -8,13 +8,16 @@ from provd.domain.baremetal.gpus import GpuReport, parse_gpu_report
 from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.drift import Drift
 from provd.domain.text.untrusted_json import one_line
+from provd.host_os.kernel_arguments import GRUB_ARGUMENTS
 from provd.host_os.profile.steps import SetupStep
 from provd.host_os.scripts import Run, read_script, run_script
 from provd.proxmox.read.node.machine import DESCRIBE_GPUS
 
-# `missing LINE` prints the arguments for the IOMMU that a kernel command line lacks. GRUB's settings are
-# shell code. systemd-boot gets /etc/kernel/cmdline, which systems on ext4 or xfs lack.
-_FIND = """\
+# `missing LINE` prints the arguments for the IOMMU that a kernel command line lacks. systemd-boot
+# gets /etc/kernel/cmdline, which systems on ext4 or xfs lack.
+_FIND = (
+    GRUB_ARGUMENTS
+    + """\
 words=iommu=pt
 ! grep -qs GenuineIntel "$r/proc/cpuinfo" || words="intel_iommu=on $words"
 missing() {
@@ -25,13 +28,6 @@ missing() {
 modules="$r/etc/modules-load.d/provd-vfio.conf" vfio='vfio vfio_iommu_type1 vfio_pci'
 grub="$r/etc/default/grub.d/provd-iommu.cfg" cmdline="$r/etc/kernel/cmdline"
 loaded="$(cat "$modules" 2>/dev/null | xargs)"
-grub_arguments() (
-    for file in "$r/etc/default/grub" "$r"/etc/default/grub.d/*.cfg; do
-        [ ! -f "$file" ] || . "$file" >&2 || :
-    done
-    set -f
-    echo $GRUB_CMDLINE_LINUX $GRUB_CMDLINE_LINUX_DEFAULT
-)
 in_grub="$(grub_arguments)" || exit
 for_grub="$(missing "$in_grub")" for_cmdline= in_cmdline=
 if [ -f "$cmdline" ]; then
@@ -42,6 +38,7 @@ off="$(printf %s "$in_grub $in_cmdline" | grep -owE '(intel_|amd_)?iommu=off' | 
 places='the profile, /etc/default/grub, /etc/default/grub.d and /etc/kernel/cmdline'
 obstacle="${off:+the kernel gets $off. If the machine works without that, remove it from $places}"
 """
+)
 
 _COMPARE = """\
 present() { printf %s "$1" | tr ' \\t' '\\n\\n' | grep -E '^(intel_|amd_)?iommu=' | xargs; }

@@ -8,6 +8,7 @@ from attrs import evolve, frozen
 from provd.domain.errors import OutsideFailed, ProfileFailed, ScriptFailed, StoreError
 from provd.domain.hosts import Host, OperationId
 from provd.domain.provisioning.drift import Drift
+from provd.domain.provisioning.profile import EarlierProfiles
 from provd.domain.provisioning.profile_storage import pools_first
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
@@ -67,11 +68,7 @@ class HostSetup:
             else (),
         )
         found = [
-            *steps.steps_of(
-                profile,
-                removes=removes and self.profiles.describes(host),
-                has_restored_arguments=host.has_restored_arguments,
-            ),
+            *steps.steps_of(profile, self._earlier(host) if removes else steps.NEW_SYSTEM),
             *(steps.storage_step(storage, pools) for storage in pools_first(storages)),
         ]
         if (server_type := self.profiles.server_types.of(host)) is not None and server_type.gpu:
@@ -85,9 +82,10 @@ class HostSetup:
 
     def may_differ(self, host: Host) -> bool:
         """Whether the host's type or profile describes anything, or a profile may have left something."""
-        if self.profiles.of(host).network is not None or self.steps(host):
-            return True
-        return self.store.read(lambda db: profile_steps.has_run_any(db, host.id, steps.REMOVING))
+        return self._earlier(host).are_replaced or bool(self.steps(host))
+
+    def _earlier(self, host: Host) -> EarlierProfiles:
+        return self.store.read(lambda db: self.profiles.earlier(db, host))
 
     async def _run_script(self, step: SetupStep, operation_id: OperationId | None, run: Run) -> str:
         """Take the step of the owner's script, and store its last lines encrypted if it fails."""
@@ -115,6 +113,8 @@ class HostSetup:
             *([steps.network_step(network)] if network is not None else []),
             *self.steps(host, removes=True),
         ]
+        if not wanted:
+            return Comparison()
         reboot_for: Sequence[str] = ()
         results: dict[str, Sequence[Drift]] = {}
         unread = []

@@ -1,6 +1,7 @@
 """Finds the file system that the directory of a storage is meant to be on."""
 
 import re
+from collections.abc import Mapping
 from pathlib import PurePosixPath
 
 from attrs import frozen
@@ -31,16 +32,21 @@ async def mount_point_of(run: Run, directory: str) -> MountPoint | None:
     """
     real, _, output = (await read_script(run, _READ, directory)).partition("\n")
     rows = re.findall(r"(?m)^(mounted|listed)[ \t]+(\S+)[ \t]+(/\S*)", output)
-    listed = {PurePosixPath(unescape(target)): source for _, source, target in rows}
-    mounted = {PurePosixPath(unescape(target)): source for kind, source, target in rows if kind == "mounted"}
-    sources = listed | mounted
+    listed = {unescape(target): source for _, source, target in rows}
+    mounted = {unescape(target): source for kind, source, target in rows if kind == "mounted"}
+    point = nearest_mount_point(real, listed | mounted)
+    return MountPoint(point, point in mounted) if point else None
+
+
+def nearest_mount_point(directory: str, sources: Mapping[str, str]) -> str:
+    """Return the nearest of these mount points above a directory, or nothing if it is the system's."""
+    by_path = {PurePosixPath(target): source for target, source in sources.items()}
     root = PurePosixPath("/")
-    point = next(
-        (path for path in (PurePosixPath(real), *PurePosixPath(real).parents) if path in sources), root
+    above = (PurePosixPath(directory), *PurePosixPath(directory).parents)
+    point = next((path for path in above if path in by_path), root)
+    return (
+        "" if point == root or _disks_of(by_path[point]) == _disks_of(by_path.get(root, "")) else str(point)
     )
-    if point == root or _disks_of(sources[point]) == _disks_of(sources.get(root, "")):
-        return None
-    return MountPoint(str(point), point in mounted)
 
 
 def _disks_of(source: str) -> str:

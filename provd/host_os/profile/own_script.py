@@ -19,6 +19,8 @@ from provd.proxmox.ssh.shell import shell
 LARGEST_SCRIPT = 1 << 20
 LAST_LINES = 20
 LONGEST_LINE = 300
+NO_REQUEST = "none"
+"""The request of an operation that provd has started itself: it only runs a script that has never started."""
 
 _VERSION = 'version="$r/var/lib/provd-script-version"\n'
 _INTERRUPTED = (
@@ -40,7 +42,7 @@ trap 'rm -rf "$work"' EXIT
 cat >"$work/input" && [ "$(wc -c <"$work/input")" = "$1" ] || exit
 request=
 [ ! -e "$record" ] || read -r request before status <"$record"
-if [ "$request" != "$4" ]; then
+if [ -z "$request" ] || {{ [ "$request" != "$4" ] && [ "$4" != {NO_REQUEST} ]; }}; then
     head -c "$2" "$work/input" >"$work/environment" || exit
     tail -c "+$(($2 + 1))" "$work/input" >"$work/script" && chmod 700 "$work/script" || exit
     before="$(wc -c <"$log")"

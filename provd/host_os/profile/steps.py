@@ -10,7 +10,7 @@ from provd.domain.cluster.config_backup import CephServices
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.drift import Drift
 from provd.domain.provisioning.network import Interface
-from provd.domain.provisioning.profile import Profile, Repositories
+from provd.domain.provisioning.profile import EarlierProfiles, Profile, Repositories
 from provd.domain.provisioning.profile_storage import ProfileStorage
 from provd.host_os import kernel_arguments, scripts
 from provd.host_os.ceph.osds import start_ceph
@@ -29,6 +29,7 @@ KERNEL_ARGUMENTS = "kernel arguments"
 SSH_KEYS = "SSH keys"
 REMOVING = (KERNEL_ARGUMENTS, passthrough.TITLE, SSH_KEYS)
 """The titles of the steps that remove what they have written once the profile lacks it."""
+NEW_SYSTEM = EarlierProfiles(are_replaced=False)
 
 _APPLY_AGAIN = "Apply the profile again when that is corrected"
 
@@ -137,13 +138,11 @@ def storage_step(storage: ProfileStorage, pools: DataPools) -> SetupStep:
     )
 
 
-def steps_of(
-    profile: Profile, *, removes: bool = False, has_restored_arguments: bool = False
-) -> Iterator[SetupStep]:
+def steps_of(profile: Profile, earlier: EarlierProfiles = NEW_SYSTEM) -> Iterator[SetupStep]:
     """Yield a step for each setting that a profile has, in the order in which they run.
 
-    With `removes`, each of `REMOVING` is among them. `HostSetup.steps` adds those that depend on the host.
-    The network is an operation's step of its own.
+    If it replaces `earlier` ones, each of `REMOVING` is among them. `HostSetup.steps` adds those that depend
+    on the host. The network is an operation's step of its own.
     """
 
     def script(text: str, *values: str) -> Callable[[Run], Awaitable[str]]:
@@ -189,16 +188,16 @@ def steps_of(
             downloads=True,
             seconds=1200,
         )
-    if profile.kernel_arguments or removes:
+    if profile.kernel_arguments or earlier.are_replaced:
         arguments = profile.kernel_arguments or ()
         yield SetupStep(
             title=KERNEL_ARGUMENTS,
-            take=partial(kernel_arguments.apply, arguments=arguments, has_restored=has_restored_arguments),
-            compare=partial(kernel_arguments.drift, arguments=arguments, has_restored=has_restored_arguments),
+            take=partial(kernel_arguments.apply, arguments=arguments, recorded=earlier.kernel_arguments),
+            compare=partial(kernel_arguments.drift, arguments=arguments, recorded=earlier.kernel_arguments),
             advice="Check /etc/default/grub.d and /etc/kernel/cmdline on the host",
             seconds=300,
         )
-    if profile.pci_passthrough or removes:
+    if profile.pci_passthrough or earlier.are_replaced:
         yield SetupStep(
             title=passthrough.TITLE,
             take=partial(passthrough.apply, ids=profile.pci_passthrough or ()),
@@ -206,7 +205,7 @@ def steps_of(
             advice=_APPLY_AGAIN,
             seconds=300,
         )
-    if profile.ssh_keys or removes:
+    if profile.ssh_keys or earlier.are_replaced:
         yield SetupStep(
             title=SSH_KEYS,
             take=script(scripts.SSH_KEYS, *profile.ssh_keys or ()),

@@ -1,7 +1,6 @@
 """Defines the storages of a profile in Proxmox VE. An existing definition only gets the node added."""
 
 from collections.abc import Mapping
-from shlex import quote
 
 from attrs import frozen
 
@@ -15,6 +14,7 @@ from provd.domain.provisioning.storage_definitions import (
     described,
     kept_differences,
     place_of,
+    why_unguarded,
 )
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.profile.data_pools import DataPools
@@ -158,16 +158,9 @@ async def _why_on_system_disk(run: Run, path: str, entry: Storage | None) -> str
     """Return why a directory that belongs on another file system could fill the system disk, or nothing."""
     if (point := await mount_point_of(run, entry.path if entry is not None else path)) is None:
         return ""
-    shown = one_line(point.path)
     if not point.is_mounted:
-        return f"{shown} is not mounted, so the storage would fill the system disk. Mount it"
-    if entry is not None and not entry.has_mount_point:
-        return (
-            f"the cluster's definition would fill the system disk whenever {shown} is not mounted. If each "
-            f"of its nodes mounts that, run `pvesm set {entry.id} --is_mountpoint {quote(shown)}`. Otherwise "
-            "use another `id`"
-        )
-    return ""
+        return f"{one_line(point.path)} is not mounted, so the storage would fill the system disk. Mount it"
+    return why_unguarded(entry, point.path) if entry is not None else ""
 
 
 def _how_to_create(storage: ProfileStorage) -> str:
@@ -186,7 +179,9 @@ async def _why_inactive(run: Run, entry: Storage) -> str:
         return ""
     reason = await run_script(run, _WHY_INACTIVE, entry.id, limit=500)
     advice = (
-        "Check that the server exports it to this node" if entry.server else "Mount that, or use another `id`"
+        "Check that the server exports it to this node"
+        if entry.server
+        else "Mount that, or use another `id` and `path`"
     )
     return reason and f"{reason}. {advice}"
 

@@ -101,7 +101,9 @@ def link_files(names: Mapping[str, str], own: Files) -> Files:
     files = dict(own)
     for mac, name in names.items():
         matching = {path: entry for path, entry in own.items() if mac in entry.text.lower()}
-        if any(f"Name={name}" in entry.text.split() for entry in (matching or own).values()):
+        # One with the address of another NIC pins nothing, as after that NIC was replaced.
+        by_slot = (entry for entry in own.values() if not _MAC.search(entry.text))
+        if any(f"Name={name}" in entry.text.split() for entry in matching.values() or by_slot):
             continue
         for path, entry in matching.items():
             if sum(other in entry.text.lower() for other in names) == 1:

@@ -10,7 +10,7 @@ from attrs import evolve, frozen
 from provd.domain.hosts import IPAddress
 from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.network import IPInterface
-from provd.domain.provisioning.profile import NO_PROFILE, Profile, Repositories
+from provd.domain.provisioning.profile import NO_PROFILE, REPLACED, EarlierProfiles, Profile, Repositories
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup import paths
 from provd.host_os.config_backup.paths import FileTopic
@@ -66,8 +66,7 @@ class RestorePlan:
     """Whether the owner wants the old root password. See `keeps_root_password`."""
     is_password_chosen: bool = False
     """Whether the owner has said so. Otherwise it is the default."""
-    has_restored_arguments: bool = False
-    """See `Host`."""
+    earlier: EarlierProfiles = REPLACED
 
     @property
     def can_keep_root_password(self) -> bool:
@@ -238,16 +237,19 @@ class RestorePlan:
 
     @property
     def kernel_arguments(self) -> Sequence[str]:
-        """The old kernel arguments to restore: none for a clean system, or if the profile sets its own.
+        """The old kernel arguments to restore: none for a clean system.
 
-        Those of an earlier profile or with special characters, and blacklists for the sake of lost drivers,
-        are left out.
+        Those of this or an earlier profile or with special characters, and blacklists for the sake of lost
+        drivers, are left out.
         """
-        if self.is_clean or self.profile.kernel_arguments is not None:
+        if self.is_clean:
             return ()
         # The installer also writes its workarounds into the new system, so each rebuild would add a copy.
         arguments = kernel_workarounds.without_repeats(software.kernel_arguments(self.old))
-        of_profile = software.profile_arguments(self.old, self.has_restored_arguments)
+        of_profile = {
+            *software.profile_arguments(self.old, self.earlier),
+            *(self.profile.kernel_arguments or ()),
+        }
         plain = (
             word for word in arguments if software.PLAIN_ARGUMENT.fullmatch(word) and word not in of_profile
         )
@@ -256,7 +258,9 @@ class RestorePlan:
     @property
     def owners_keys(self) -> Sequence[str]:
         """The lines of root's old authorized_keys2, without those of a profile and the temporary keys."""
-        text = re.sub(rf"(?ms)^{KEYS_BEGIN}$.*?(^{KEYS_END}$|\Z)", "", self.old.read(KEYS))
+        text = self.old.read(KEYS)
+        if self.earlier.are_replaced:
+            text = re.sub(rf"(?ms)^{KEYS_BEGIN}$.*?(^{KEYS_END}$|\Z)", "", text)
         lines = map(str.strip, text.splitlines())
         return [line for line in lines if line[:1] not in ("", "#") and "expiry-time=" not in line]
 
@@ -379,7 +383,7 @@ class RestorePlan:
             FileTopic.NIC_NAMES: profile.network,
             FileTopic.TIME: profile.ntp,
             "etc/resolv.conf": profile.dns,
-            paths.PASSTHROUGH: True,  # Only a profile writes it.
+            paths.PASSTHROUGH: self.earlier.are_replaced or None,  # Only a profile writes it.
         }
         return path in self.configured or named.get(path, named.get(self.topics[path])) is not None
 

@@ -4,9 +4,9 @@ import re
 from collections import Counter
 from collections.abc import Sequence
 
-from provd.domain.provisioning.profile import Repositories
+from provd.domain.provisioning.profile import EarlierProfiles, Repositories
 from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.kernel_arguments import written_by_profile
+from provd.host_os.kernel_arguments import PROFILE_FILE, written_by_profile
 from provd.host_os.restore import interfaces
 
 _SOURCES = re.compile(r"etc/apt/sources\.list(\.d/[^/]+\.(list|sources))?")
@@ -90,9 +90,11 @@ def kernel_arguments(system: SystemFiles) -> Sequence[str]:
     return [*words, *(word for word in _configured_arguments(system) if word not in words)]
 
 
-def profile_arguments(system: SystemFiles, has_restored: bool) -> set[str]:
+def profile_arguments(system: SystemFiles, earlier: EarlierProfiles) -> set[str]:
     """Return the kernel arguments that a system has only because of a profile, or has until its reboot."""
-    written = written_by_profile(system, has_restored)
+    if not earlier.are_replaced:
+        return set()
+    written = written_by_profile(system.read(PROFILE_FILE), earlier.kernel_arguments)
     of_others = Counter(_configured_arguments(system)) - Counter(written)
     return {*written, *system.names("dropped-arguments")} - of_others.keys()
 

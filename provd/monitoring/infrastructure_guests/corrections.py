@@ -26,7 +26,7 @@ class CorrectionRequest:
     denied: bool = False
     """The guest does not have this role, whatever provd finds."""
     storage: str = ""
-    """The ID of a storage that it serves."""
+    """The ID of a storage that it serves. With `denied`: the only one that the denial is about."""
     address: str = ""
     """The IP address at which the nodes reach it."""
 
@@ -49,7 +49,10 @@ async def correct(
         """Whether an earlier correction is kept: it neither repeats nor contradicts the new one."""
         if (old.vmid, old.role) != (vmid, new.role):
             return True
-        return old != new and old.is_denied == new.is_denied
+        if old.is_denied == new.is_denied:
+            return old != new
+        denial = new if new.is_denied else old
+        return bool(denial.storage) and old.storage != new.storage
 
     def edit(record: InfrastructureGuests) -> InfrastructureGuests:
         """Return the record with the new correction, in place of equal or contradicting ones.
@@ -64,9 +67,8 @@ async def correct(
         return evolve(record, corrections=(*kept, new))
 
     label = app_state.store.read(lambda db: known_guests.label(db, vmid))
-    await _change(
-        app_state, edit, f"{by} says that {label} is {'no' if new.is_denied else 'a'} {new.role.noun}"
-    )
+    role = f"{new.role.noun} of {new.storage}" if new.is_denied and new.storage else new.role.noun
+    await _change(app_state, edit, f"{by} says that {label} is {'no' if new.is_denied else 'a'} {role}")
 
 
 async def reset(app_state: AppState, vmid: int, by: str) -> None:
@@ -92,8 +94,8 @@ def _parse(vmid: int, request: CorrectionRequest, survey: Survey | None) -> Corr
     address = canonical_ip(request.address.strip())
     if request.address and not address:
         raise Invalid("must be an IP address, like 192.168.1.53", "address")
-    if request.denied and (storage or address):
-        raise Invalid("is about the whole role, so leave out storage and address", "denied")
+    if request.denied and address:
+        raise Invalid("is about a role or a storage, so leave out the address", "denied")
     if storage and role not in HOLD_DATA:
         raise Invalid(f"a {role.noun} serves no storage", "storage")
     if role in HOLD_DATA and not (request.denied or storage or address):

@@ -17,7 +17,7 @@ from provd.domain.errors import Conflict, Problem, Refused
 from provd.domain.hosts import Host, HostOptions
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.declared_options import replaced, split, unheeded
-from provd.domain.provisioning.hidden_variables import with_kept_values
+from provd.domain.provisioning.hidden_secrets import with_kept_values
 from provd.domain.text.wording import listed
 from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.host_check import HostCheck, new_serial

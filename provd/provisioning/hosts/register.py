@@ -23,7 +23,7 @@ from provd.domain.provisioning.declared_options import (
     settings_of,
     with_learned,
 )
-from provd.domain.provisioning.hidden_variables import with_kept_values
+from provd.domain.provisioning.hidden_secrets import with_kept_values
 from provd.domain.versions import check_version
 from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.host_check import HostCheck, Taken, host_version

@@ -326,6 +326,7 @@ class Preflight:
             product=product,
             plan=plan,
             profile=HostProfiles(self._server_types).of(host),
+            earlier_profiles=HostProfiles(self._server_types).earlier(db, host),
             had_pools=data_pools.had_by(db, host_id),
             ssh=self._config.ssh,
             inventory=self._config.infrastructure,

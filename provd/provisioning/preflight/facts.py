@@ -30,7 +30,7 @@ from provd.domain.provisioning.first_network import FirstNetwork
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.network import Management, interfaces_file
 from provd.domain.provisioning.products import Product
-from provd.domain.provisioning.profile import NO_PROFILE, Profile
+from provd.domain.provisioning.profile import NO_PROFILE, REPLACED, EarlierProfiles, Profile
 from provd.domain.text.channels import use_option
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.tar import Entry
@@ -67,6 +67,7 @@ class RebuildFacts(StopFacts):
     """What the rebuild installs."""
     plan: InstallPlan | NoPlan
     profile: Profile = NO_PROFILE
+    earlier_profiles: EarlierProfiles = REPLACED
     had_pools: frozenset[Content] = frozenset()
     hardware: Hardware | None
     lookup: Lookup = Factory(Lookup)
@@ -260,22 +261,21 @@ class RebuildFacts(StopFacts):
         """Return what the installer needs on this machine: as its old system shows, or else as stored."""
         if self.choices.is_other_machine or self.choices.is_move or self.manual_install is not None:
             return NO_NEEDS
+        # The new system keeps them, so those that the profile has dropped must not come back this way.
+        wanted = self.profile.kernel_arguments or ()
         if (old := self.machine_system) is None:
-            return evolve(self.host.needs, kernel_arguments=self._passed(self.host.needs.kernel_arguments))
-        dropped = software.profile_arguments(old, self.host.has_restored_arguments)
-        dropped -= {*(self.profile.kernel_arguments or ())}
+            stored = self.host.needs.kernel_arguments
+            kept = (
+                word
+                for word in stored
+                if word in wanted or word not in self.earlier_profiles.kernel_arguments
+            )
+            return evolve(self.host.needs, kernel_arguments=tuple(kept))
+        dropped = software.profile_arguments(old, self.earlier_profiles).difference(wanted)
+        running = (word for word in software.running_arguments(old) if word not in dropped)
         return MachineNeeds(
-            kernel_arguments=self._passed(
-                [word for word in software.running_arguments(old) if word not in dropped]
-            ),
+            kernel_arguments=kernel_workarounds.for_installer(running),
             management_mac=self._other_management_mac(old),
-        )
-
-    def _passed(self, arguments: Sequence[str]) -> tuple[str, ...]:
-        """Return the workarounds for the installer. The new system keeps them, so a profile limits them."""
-        wanted = self.profile.kernel_arguments
-        return kernel_workarounds.for_installer(
-            word for word in arguments if wanted is None or word in wanted
         )
 
     def _other_management_mac(self, old: SystemFiles) -> Mac | None:

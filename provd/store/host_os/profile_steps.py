@@ -1,6 +1,6 @@
 """The steps with which an operation sets up its host, and their results."""
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 
 from attrs import frozen
 
@@ -60,10 +60,11 @@ def take_again(db: Db, operation_id: OperationId, titles: Iterable[str]) -> None
     db.executemany(f"{query} AND title = ?", [(operation_id, title) for title in titles])
 
 
-def has_run_any(db: Db, host_id: HostId, titles: Collection[str]) -> bool:
-    """Whether an operation of the host has had a step with one of these titles."""
-    query = "SELECT DISTINCT title FROM operations JOIN profile_steps ON operation_id = id WHERE host_id = ?"
-    return any(row["title"] in titles for row in db.execute(query, (host_id,)).fetchall())
+def results_of(db: Db, host_id: HostId, title: str) -> list[str]:
+    """Return the result of each step with this title that has run on the host. A failed one's is empty."""
+    query = """SELECT iif(step.outcome = 'done', step.detail, '') FROM operations JOIN profile_steps AS step
+                   ON operation_id = id WHERE host_id = ? AND title = ? AND step.outcome NOTNULL"""
+    return [row[0] for row in db.execute(query, (host_id, title))]
 
 
 def of(db: Db, operation_id: OperationId) -> Sequence[ProfileStep]:

@@ -8,7 +8,8 @@ from typing import Annotated, TypedDict
 from quart import Blueprint, Response, g
 
 from provd.domain.hosts import Host
-from provd.domain.provisioning.hidden_variables import HIDDEN
+from provd.domain.provisioning.hidden_secrets import SECRET_FIELDS
+from provd.domain.provisioning.profile import HIDDEN
 from provd.parts import Parts
 from provd.provisioning.hosts.declared import (
     DeclaredHosts,
@@ -21,7 +22,7 @@ from provd.provisioning.hosts.declared import (
 from provd.provisioning.hosts.known_hosts import known_hosts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import hosts
-from provd.web.hosts.host_views import for_visitor, sees_variables
+from provd.web.hosts.host_views import for_visitor, sees_secrets
 from provd.web.http.endpoints import Media, endpoint
 
 
@@ -165,6 +166,6 @@ def _change_view(change: HostChange) -> HostChangeView:
 
 
 def _field_view(field: FieldChange) -> FieldChangeView:
-    is_hidden = field.name.startswith("options.profile.variables.") and not sees_variables()
+    is_hidden = field.name.startswith(SECRET_FIELDS) and not sees_secrets()
     before = HIDDEN if is_hidden and field.before is not None else field.before
     return {"name": field.name, "before": before, "after": field.after}

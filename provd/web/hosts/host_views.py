@@ -11,7 +11,7 @@ from quart import g, has_request_context
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import SETTLED
 from provd.domain.operations import Operation
-from provd.domain.provisioning.hidden_variables import hidden, variables_of
+from provd.domain.provisioning.hidden_secrets import has_secrets, hidden
 from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
 from provd.monitoring.health import nodes
@@ -73,24 +73,24 @@ class HostRecord:
             )
         else:
             view = self.settled_view or _view(parts, self)
-        if variables_of(self.host.options):
+        if has_secrets(self.host.options):
             return {**view, "options": for_visitor(json.loads(options_to_json(self.host.options)))}
         return view
 
     def json(self, parts: Parts) -> bytes:
         """Return the API view of the host as JSON, from the cache if it is idle."""
-        is_cached = parts.monitoring.node_watch.unsaved is None and not variables_of(self.host.options)
+        is_cached = parts.monitoring.node_watch.unsaved is None and not has_secrets(self.host.options)
         return (self.settled_json if is_cached else None) or _json(self.view(parts))
 
 
-def sees_variables() -> bool:
+def sees_secrets() -> bool:
     """Whether this is a request of an administrator."""
     return has_request_context() and "visitor" in g and g.visitor.role.includes(Role.ADMIN)
 
 
 def for_visitor(options: Mapping[str, Any]) -> Mapping[str, Any]:
     """Return a host's options as JSON, as the sender of this request may see them."""
-    return options if sees_variables() else hidden(options)
+    return options if sees_secrets() else hidden(options)
 
 
 @lru_cache(maxsize=ROWS_KNOWN)

@@ -19,6 +19,7 @@ def document(text):
     [
         "kernel_arguments: [pcie_acs_override=downstream,multifunction, modprobe.blacklist=radeon,nouveau]",
         "kernel_arguments: [iommu=pt,nosmt]",
+        "kernel_arguments: [isolcpus=1 ,2]",
         "storage: [{id: nas, server: nas, export: /a, content: [iso], options: vers=4.1,soft}]",
     ],
 )

@@ -35,7 +35,6 @@ SINCE |= {
     "needs",
     "is_first_installation",
     "model",
-    "has_restored_arguments",
 }
 """Columns that later schemas have added or dropped."""
 

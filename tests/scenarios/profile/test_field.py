@@ -70,6 +70,8 @@ async def test_secrets_reach_only_a_confirmed_machine_and_administrators(tmp_pat
         machine = world.machine()
         options = {"cluster": "none", "profile": {"script": "setup.sh", "variables": {"KEY": "hunter2"}}}
         host = await world.register(machine, serial=None, options=options)
+        subscribed = {"profile": {"subscription_key": "pve2c-0123456789"}}
+        await world.register(world.machine(2), options=subscribed)
         path = f"/api/hosts/{host['id']}"
         token = await world.call("POST", "/api/tokens", {"name": "ci", "role": "operate"}, expect=201)
         as_operator = partial(world.client.request, headers={"Authorization": f"Bearer {token['token']}"})
@@ -77,7 +79,8 @@ async def test_secrets_reach_only_a_confirmed_machine_and_administrators(tmp_pat
         for shown in (path, "/api/hosts", "/api/hosts/export"):
             assert "hunter2" in (await world.client.get(shown)).text
         for shown in (path, "/api/hosts", "/api/hosts/export", "/", f"/hosts/{host['id']}"):
-            assert "hunter2" not in (await as_operator("GET", shown)).raise_for_status().text
+            text = (await as_operator("GET", shown)).raise_for_status().text
+            assert not any(secret in text for secret in ("hunter2", "pve2c-0123456789"))
         hidden = (await as_operator("GET", path)).json()["options"]
         exported = (await as_operator("GET", "/api/hosts/export")).json()
         assert (await as_operator("POST", "/api/hosts/apply", json=exported)).json()["changes"] == []
@@ -187,3 +190,12 @@ async def test_the_plan_names_each_obstacle_of_a_pool_and_the_pages_show_the_poo
         shown = await page(world, f"/hosts/{host['id']}")
         assert "serial DATA4. Holds ZFS pool tank" in shown
         assert "the running system" in shown
+
+
+async def test_a_notification_url_without_its_token_is_not_saved(tmp_path):
+    async with open_world(tmp_path) as world:
+        await world.start()
+        for url, status in (("gotify://127.0.0.1:9", 400), ("gotify://127.0.0.1:9/token", 200)):
+            await world.call(
+                "PATCH", "/api/settings", {"settings": {"notify.phone": {"url": url}}}, expect=status
+            )

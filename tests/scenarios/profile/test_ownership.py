@@ -79,6 +79,8 @@ async def test_a_node_becomes_like_a_new_one(tmp_path, seed):
         path = f"/api/hosts/{host['id']}"
         with (machine.root / "root/.ssh/authorized_keys2").open("a") as keys:
             keys.write(f"{key('owner')}\n")
+        cmdline = machine.root / "etc/kernel/cmdline"
+        cmdline.write_text(f"{cmdline.read_text().strip()} hugepages=4\n")
         kept = {name: (machine.root / name).read_text() for name in KEPT_FILES}
 
         async def take(action):
@@ -96,9 +98,10 @@ async def test_a_node_becomes_like_a_new_one(tmp_path, seed):
             drift = await world.call("GET", f"{path}/drift")
             assert (drift["differences"], drift["unread"], drift["reboot_for"]) == ([], [], [])
             now = written(machine)
+            assert "hugepages=4" in now["running"]
             assert now["keys"] == {key("owner"), *profile.get("ssh_keys", ())}
             assert now["running"] & {*OWNED["kernel_arguments"]} == {*profile.get("kernel_arguments", ())}
             assert {name: (machine.root / name).read_text() for name in KEPT_FILES} == kept
 
         new, _ = await installed(world, 2, profile)
-        assert written(machine, key("owner")) == written(new)
+        assert written(machine, key("owner"), "hugepages=4") == written(new)

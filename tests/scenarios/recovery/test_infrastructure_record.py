@@ -50,6 +50,8 @@ async def test_a_backup_server_is_recorded_warned_of_and_corrected(tmp_path):
         assert await roles("add", "139", "gateway") == [(139, "gateway", "owner"), keeper]
         assert "own_backup" not in (await health(world))[1]
 
+        assert keeper in await roles("deny", "139", "storage", "--storage", "nas")
+        assert keeper not in await roles("deny", "139", "backup_server", "--storage", "pbs")
         assert await roles("deny", "139", "backup_server") == [(139, "gateway", "owner")]
         page = (await world.client.get("/cluster")).text
         assert all(f'data-{kind}="139"' in page for kind in ("server", "denied"))

@@ -158,7 +158,7 @@ class SystemReader:
             self.profiles.of(host),
             frozenset(configured),
             archive_room,
-            has_restored_arguments=host.has_restored_arguments,
+            earlier=self.store.read(lambda db: self.profiles.earlier(db, host)),
         )
         if plan.is_clean and self.needs_free_repository(host):
             return evolve(plan, profile=evolve(plan.profile, repositories=Repositories.NO_SUBSCRIPTION))

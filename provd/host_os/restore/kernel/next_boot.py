@@ -37,6 +37,7 @@ _KERNELS = 'echo "$(next_kernel) $(cat "$r/proc/sys/kernel/osrelease")"'
 MOST_CHANGES = 3
 
 _HOOK = "etc/initramfs-tools/hooks/provd-link-files"
+_OUTDATED = "$r/run/provd-initramfs-wanted"
 _READ_NAMES = f"""\
 fixed_cards >"$d/cards"
 for file in {_HOOK} etc/systemd/network/*.link usr/local/lib/systemd/network/*.link; do
@@ -158,7 +159,10 @@ async def pin_nic_names(run: Run, *, is_new: bool) -> None:
     wanted = dict(network.link_files(names, {path: present[path] for path in present.keys() - {_HOOK}}))
     if len(names) > 1:
         wanted[_HOOK] = evolve(Entry.of(_COPY_LINK_FILES), mode=0o755)
-    if missing := {path: entry for path, entry in wanted.items() if not entry.matches(present.get(path))}:
+    missing = {path: entry for path, entry in wanted.items() if not entry.matches(present.get(path))}
+    if missing and _HOOK in wanted:
+        await run_script(run, f': >"{_OUTDATED}"')
+    if missing:
         await transfer.upload(run, missing)
-        if _HOOK in wanted:
-            await run_script(run, _BUILD_INITRD)
+    if _HOOK in wanted:
+        await run_script(run, f'[ ! -e "{_OUTDATED}" ] || {{ {_BUILD_INITRD.strip()} && rm "{_OUTDATED}"; }}')

@@ -15,6 +15,7 @@ from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, ProfileFailed
 from provd.domain.lifecycle import State
+from provd.domain.operations import BY_PROVD
 from provd.domain.provisioning.restore import Restore
 from provd.domain.steps import Idle
 from provd.host_os.config_backup.read.read_node import SystemReader
@@ -24,6 +25,7 @@ from provd.host_os.next_boot.facts import read_next_boot
 from provd.host_os.profile import steps as profile_steps
 from provd.host_os.profile.apply import HostProfiles, run_profile_steps
 from provd.host_os.profile.host_setup import HostSetup
+from provd.host_os.profile.own_script import NO_REQUEST
 from provd.host_os.restore.kernel.next_boot import keep_nic_drivers, pin_nic_names
 from provd.host_os.restore.operation_plan import restore_plan
 from provd.operations.context import Context
@@ -124,9 +126,10 @@ async def _apply_profile(state: State, context: Context) -> str:
     is_new = context.has_temporary_key
     host = context.host
     has_secrets = context.services[HostProfiles].of(host).has_secrets
-    steps = context.services[HostSetup].steps(
-        host, context.operation.id, context.run_name, removes=not is_new
-    )
+    request = NO_REQUEST if context.operation.started_by == BY_PROVD else context.run_name
+    steps = context.services[HostSetup].steps(host, context.operation.id, request, removes=not is_new)
+    if uplink.catches_up_later(context):  # The script starts once, so it waits for the packages.
+        steps = [step for step in steps if step.title != profile_steps.SCRIPT]
     if is_new and has_secrets:  # A host that joins no cluster has no step for this.
         await join.CONFIRM.do(context)
     if any(step.downloads and step.state is state for step in steps) and await uplink.are_downloads_postponed(

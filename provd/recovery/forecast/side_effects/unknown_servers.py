@@ -47,7 +47,7 @@ def of_unknown_types(
         if not below.hides_server or servers.guests_at(service):
             continue
         clients = tuple(guest.vmid for guest in guests if _uses(guest, service))
-        suspects = servers.may_serve_storage((downtime.off & servers.candidates.keys()) - {*clients})
+        suspects = servers.may_serve(storage.id, (downtime.off & servers.candidates.keys()) - {*clients})
         if clients and suspects:
             yield Effect(
                 name="hidden server",

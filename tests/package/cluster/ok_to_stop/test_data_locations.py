@@ -148,6 +148,8 @@ async def test_a_storage_of_an_unknown_type_may_depend_on_each_guest_that_stops(
     assert await result() is Result.UNKNOWN
     assert await result(named(storage=storage)) is Result.BLOCKED
     assert await result(named(is_denied=True)) is Result.WARNING
+    assert await result(named(is_denied=True, storage=storage)) is Result.WARNING
+    assert await result(named(is_denied=True, storage="nas")) is Result.UNKNOWN
     assert await result(user="stopped") is Result.WARNING
 
 

@@ -4,14 +4,16 @@ import json
 import secrets
 import sys
 from contextlib import nullcontext, suppress
+from io import BytesIO
 
 import pytest
 import trio
 
 from provd.config.yaml_file import Document
-from provd.domain.errors import ScriptFailed
+from provd.domain.errors import ConfigError, ScriptFailed
+from provd.domain.hosts import HostOptions
 from provd.domain.provisioning.profile import Profile
-from provd.host_os.profile.own_script import run_on_host, script_drift
+from provd.host_os.profile.own_script import NO_REQUEST, run_on_host, script_drift
 from support.fake_root import FakeRoot
 
 TEXTS = {"PROVD_VAR_A": "$(touch hit) `touch hit` '\"\\", "PROVD_VAR_b": "two\nlines ü", "PROVD_VAR_C": ""}
@@ -118,3 +120,18 @@ async def test_a_repetition_waits_for_the_script_that_still_runs(host, tmp_path)
         for _ in range(3):
             nursery.start_soon(run_on_host, host.run, path, {}, "first")
     assert host.read("var/log/provd-script.log") == "started\n"
+
+
+async def test_a_repair_that_nobody_has_requested_starts_no_script_again(host, tmp_path):
+    path = script(tmp_path, "#!/bin/sh\necho started; false\n")
+    for request in ("first", NO_REQUEST):
+        with pytest.raises(ScriptFailed):
+            await run_on_host(host.run, path, {}, request)
+    assert host.read("var/log/provd-script.log") == "started\n"
+
+
+def test_an_error_does_not_quote_a_variable(tmp_path):
+    text = b"profile: {script: setup.sh, variables: {TOKEN:hunter-2}}"
+    with pytest.raises(ConfigError, match=r"profile\.variables: has an entry") as error:
+        Document(tmp_path / "p.yaml", BytesIO(text)).parse(HostOptions)
+    assert "hunter" not in str(error.value)

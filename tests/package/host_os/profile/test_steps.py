@@ -11,7 +11,7 @@ from attrs import evolve
 
 from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.network import Interface, Management, Special, interfaces_file
-from provd.domain.provisioning.profile import Acme, Profile, Repositories
+from provd.domain.provisioning.profile import Acme, EarlierProfiles, Profile, Repositories
 from provd.host_os.profile.steps import network_step, steps_of
 from provd.system.ssh.ssh_client import Completed
 from support.fake_root import FakeRoot
@@ -54,7 +54,7 @@ async def apply(host: FakeRoot, profile: Profile, **known) -> list[str]:
         return done
 
     changes = []
-    for step in steps_of(profile, removes=True, **known):
+    for step in steps_of(profile, EarlierProfiles(**known)):
         files = host.files("run/calls")
         drift = await step.compare(run)
         assert host.files("run/calls") == files
@@ -158,15 +158,13 @@ async def test_deleted_arguments_and_keys_go_and_those_of_the_owner_stay(host):
     assert "the removal of the kernel argument hugepagesz=1G" in host.read("run/provd-restart-wanted")
 
 
-@pytest.mark.parametrize(("has_restored", "kept"), [(False, ""), (True, " nomodeset")])
-async def test_the_file_of_an_earlier_release_is_the_profiles_unless_a_rebuild_wrote_it(
-    host, has_restored, kept
-):
+@pytest.mark.parametrize(("recorded", "kept"), [({"nomodeset"}, ""), (set(), " nomodeset")])
+async def test_the_file_of_an_earlier_release_is_the_profiles_only_by_its_record(host, recorded, kept):
     line = 'GRUB_CMDLINE_LINUX_DEFAULT="$GRUB_CMDLINE_LINUX_DEFAULT nomodeset"'
     host.put("etc/default/grub.d/provd-profile.cfg", f"# Added by provd: nomodeset\n{line}\n")
     host.put("etc/kernel/cmdline", "root=ZFS=rpool nomodeset\n")
     for profile in (Profile(), Profile(kernel_arguments=("nosmt",)), Profile()):
-        await apply(host, profile, has_restored_arguments=has_restored)
+        await apply(host, profile, kernel_arguments=recorded)
         wanted = f"{kept}{' nosmt' if profile.kernel_arguments else ''}"
         grub = await host.run(
             "for f in etc/default/grub.d/*.cfg; do [ ! -e $f ] || . ./$f; done; "
@@ -193,7 +191,7 @@ async def test_time_servers_dns_and_keys(host: FakeRoot) -> None:
     """They replace the defaults, and leave the lines of others."""
     host.put("etc/chrony/chrony.conf", "pool 2.debian.pool.ntp.org iburst\nsourcedir /etc/chrony/sources.d\n")
     host.put("etc/resolv.conf", "search lab.example\nnameserver 192.0.2.1\n")
-    host.put("root/.ssh/authorized_keys2", "restrict ssh-ed25519 AAAA provd-operation-1\n")
+    host.put("root/.ssh/authorized_keys2", "restrict ssh-ed25519 AAAA provd-operation-1")
     profile = Profile(
         ntp=("ntp.lab.example",), dns=(), ssh_keys=("ssh-ed25519 BBBB me", "ssh-ed25519 CCCC you")
     )
@@ -266,6 +264,13 @@ async def test_a_change_by_hand_is_drift(host):
         ("/etc/kernel/cmdline", "root=ZFS=rpool", "root=ZFS=rpool nosmt")
     ]
     assert await apply(host, profile) == ["nosmt"]
+
+
+async def test_arguments_that_a_later_file_of_grub_drops_are_drift(host):
+    profile = Profile(kernel_arguments=("nosmt",))
+    await apply(host, profile)
+    host.put("etc/default/grub.d/zz.cfg", 'GRUB_CMDLINE_LINUX_DEFAULT="quiet"\n')
+    assert await drift_of(host, profile) == [("kernel arguments of GRUB", "", "nosmt")]
 
 
 async def test_a_step_that_has_written_its_files_and_then_failed_leaves_drift(host):

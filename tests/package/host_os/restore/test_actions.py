@@ -9,6 +9,7 @@ import pytest
 from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.profile import Profile
 from provd.domain.provisioning.restore import Restore
+from provd.host_os.kernel_arguments import PROFILE_FILE
 from provd.host_os.network import NETWORK_IN_USE
 from provd.host_os.restore import actions
 
@@ -122,6 +123,7 @@ async def test_the_ports_of_the_first_boot_go_only_if_provd_keeps_its_own(old, n
 async def test_the_profile_wins_where_it_names_something(old, new):
     old.add("etc/resolv.conf", "nameserver 10.9.0.53\n")
     old.add("proc/cmdline", "nosmt\n")
+    old.add(PROFILE_FILE, '# Profile in provd: nosmt\nGRUB_CMDLINE_LINUX_DEFAULT="$X nosmt"\n')
     profile = Profile(dns=(ip_address("10.9.0.54"),), kernel_arguments=())
     assert await new.restore(await old.plan(profile=profile)) == ""
     assert notable((await old.forecast(profile=profile)).lost) == ["Kernel arguments: nosmt"]

@@ -5,9 +5,10 @@ import re
 from pathlib import Path
 
 import pytest
+from attrs import evolve
 
 from provd.domain.errors import ProfileFailed
-from provd.domain.provisioning.profile import Profile, Repositories
+from provd.domain.provisioning.profile import EarlierProfiles, Profile, Repositories
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup import transfer
 from provd.host_os.config_backup.read import unpackaged_files
@@ -642,9 +643,16 @@ async def test_boot_loader_settings_that_the_installer_writes_again_are_not_lost
     assert len(names(found.lost).get("boot loader settings", ())) == count
 
 
-@pytest.mark.parametrize("own", ["", "ssh-ed25519 own\n"])
-async def test_the_keys_of_a_profile_replace_only_those_that_the_owner_has_added(old, own):
-    old.add(KEYS, f"{own}# Profile in provd\nssh-ed25519 admin\n# End of the profile\n")
-    found = await old.forecast(profile=Profile(ssh_keys=("ssh-ed25519 admin",)))
-    named = [name for items in (found.changes, found.archived, found.lost) for name in names(items).values()]
-    assert ((f"/{KEYS}",) in named) == bool(own)
+async def test_only_the_keys_that_a_profile_has_dropped_are_lost(old):
+    old.add(KEYS, "ssh-ed25519 own\n# Profile in provd\nssh-ed25519 admin\n# End of the profile\n")
+    assert (await old.plan()).owners_keys == ["ssh-ed25519 own"]
+    assert len(names((await old.forecast()).lost)["SSH keys that the profile no longer has"]) == 1
+    assert not names((await old.forecast(profile=Profile(ssh_keys=("ssh-ed25519 admin",)))).lost)
+    imported = evolve(await old.plan(), earlier=EarlierProfiles(are_replaced=False))
+    assert imported.owners_keys == ["ssh-ed25519 own", "ssh-ed25519 admin"]
+
+
+def test_the_link_file_of_a_replaced_card_pins_nothing():
+    stale = network.link_files({"02:00:00:00:00:01": "eno1"}, {})
+    [pin] = network.link_files({"02:00:00:00:00:02": "eno1"}, stale).values()
+    assert "MACAddress=02:00:00:00:00:02" in pin.text

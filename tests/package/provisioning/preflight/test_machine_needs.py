@@ -8,8 +8,9 @@ from package.provisioning.preflight.networks import PLAIN, facts_of, system
 from package.provisioning.preflight.rebuild_facts import GOOD, MAC, STATIC, WARNING, host, with_facts
 from provd.domain.hosts import NO_NEEDS, MachineNeeds
 from provd.domain.provisioning.kernel_workarounds import for_installer, merged
-from provd.domain.provisioning.profile import Profile
+from provd.domain.provisioning.profile import EarlierProfiles, Profile
 from provd.domain.provisioning.restore import Restore
+from provd.host_os.kernel_arguments import PROFILE_FILE
 from provd.host_os.restore.network import with_nics
 from provd.host_os.restore.nics import PhysicalNic
 from provd.provisioning.preflight.checks.installer.installation import (
@@ -151,10 +152,14 @@ def test_an_argument_that_has_never_booted_is_not_passed():
     assert "special characters" not in kernel_arguments(facts).message
 
 
-def test_an_argument_that_the_profile_leaves_out_is_not_passed():
-    profile = Profile(kernel_arguments=("nomodeset", "acpi=off"))
-    running = evolve(booted_with("nomodeset noapic"), profile=profile)
-    stored = evolve(GOOD, profile=profile, host=host(needs=booted_with("nomodeset noapic").needs))
+def test_an_argument_that_the_profile_has_dropped_is_not_passed():
+    known = {
+        "profile": Profile(kernel_arguments=("acpi=off",)),
+        "earlier_profiles": EarlierProfiles(kernel_arguments=frozenset({"noapic"})),
+    }
+    files = {"provd/cmdline": "nomodeset noapic", PROFILE_FILE: 'GRUB_CMDLINE_LINUX_DEFAULT="$X noapic"'}
+    running = evolve(facts_of(system(files=files)), **known)
+    stored = evolve(GOOD, **known, host=host(needs=booted_with("nomodeset noapic").needs))
     assert running.needs.kernel_arguments == stored.needs.kernel_arguments == ("nomodeset",)
     assert "profile leaves out noapic" in kernel_arguments(running).message
 

@@ -3,6 +3,7 @@
 The step uses the same rules. What they rule out is a warning, because the node works without the storage.
 """
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from attrs import evolve
@@ -10,12 +11,22 @@ from attrs import evolve
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.checks import Check, warning
 from provd.domain.cluster.cluster import Survey
-from provd.domain.disks.contents import is_proxmox
+from provd.domain.disks.contents import LVM, ZFS, Content, may_have_zfs
 from provd.domain.disks.data_pools import PoolPlan, is_certain, not_again, plan_pools
 from provd.domain.disks.selection import DiskSelection, Listing
+from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.install_plan import InstallPlan
-from provd.domain.provisioning.storage_definitions import conflict, kept_differences
+from provd.domain.provisioning.storage_definitions import (
+    conflict,
+    definition_of,
+    kept_differences,
+    why_unguarded,
+)
+from provd.host_os.profile.mount_points import nearest_mount_point
+from provd.host_os.restore import mounts
 from provd.provisioning.preflight.facts import RebuildFacts
+
+_OF_INSTALLER = {"lvm": Content(LVM, "pve"), "zfs": Content(ZFS, "rpool")}
 
 
 def new_pools(facts: RebuildFacts) -> Mapping[str, PoolPlan] | None:
@@ -36,7 +47,7 @@ def can_confirm(key: str) -> bool:
 
 def pools(facts: RebuildFacts) -> Check | None:
     """Warn of each pool that the installation will leave as an unfinished step."""
-    sentences = [*_missing_pools(facts), *_uncreated_pools(facts)]
+    sentences = [*_missing_places(facts), *_uncreated_pools(facts)]
     return warning("data pool", " ".join(sentences)) if sentences else None
 
 
@@ -44,11 +55,19 @@ def definitions(facts: RebuildFacts) -> Check | None:
     """Warn of each storage that conflicts with the cluster's definitions, or will stay different."""
     storages = facts.survey.storages if isinstance(facts.survey, Survey) else None
     defined = {storage.id: storage for storage in storages or ()}
+    old = facts.restoration.newest
+    mounted = mounts.mounted(old) if old is not None else {}
     sentences = []
     for storage in facts.profile.storage or ():
-        if obstacle := conflict(storage, facts.name, defined):
+        entry = defined.get(storage.id)
+        obstacle = conflict(storage, facts.name, defined)
+        if entry is not None and entry.is_directory:
+            obstacle = obstacle or why_unguarded(entry, nearest_mount_point(entry.path, mounted))
+        if obstacle:
             sentences.append(f"{facts.name} cannot get the storage {storage.id}: {obstacle}.")
-        elif storage.id in defined and (kept := list(kept_differences(storage, defined[storage.id]))):
+        elif entry is None:
+            defined[storage.id] = definition_of(storage)
+        elif kept := list(kept_differences(storage, entry)):
             sentences += [f"The {each.setting} stays {each.old or 'empty'}, not {each.new}." for each in kept]
             sentences.append(f"{kept[0].obstacle}.")
     return warning("storage definition", " ".join(dict.fromkeys(sentences))) if sentences else None
@@ -75,17 +94,22 @@ def _uncreated_pools(facts: RebuildFacts) -> Iterator[str]:
             yield f"Nobody has confirmed the disks for the pool of the storage {storage.id}. {later}"
 
 
-def _missing_pools(facts: RebuildFacts) -> Iterator[str]:
-    """Yield a sentence for each storage whose pool has to exist, and will be on no disk."""
+def _missing_places(facts: RebuildFacts) -> Iterator[str]:
+    """Yield a sentence for each storage whose pool or directory has to exist, and will not."""
     disks = _disks_afterwards(facts)
     storages = facts.profile.storage or ()
-    if disks is None or facts.profile.script:  # The script can create it.
+    # A script can create them.
+    if disks is None or not isinstance(facts.plan, InstallPlan) or facts.profile.script:
         return
-    present = {storage.on_disk for storage in storages if storage.disks}
-    present.update(content for disk in disks for content in disk.contents or ())
+    kept = {content for disk in disks for content in disk.contents or ()}
+    of_system = _OF_INSTALLER.get(options_key(facts.plan.filesystem))
+    present = {of_system, *kept, *(storage.on_disk for storage in storages if storage.disks)}
+    is_bare = facts.restoration.newest is None and not may_have_zfs(kept)
     for storage in storages:
-        if (pool := storage.on_disk) and pool not in present and not is_proxmox(pool):
+        if (pool := storage.on_disk) and pool not in present:
             yield f"The storage {storage.id} needs the {pool}, which provd found on no disk that stays."
+        elif storage.path and is_bare and re.match("/(mnt|media|srv)/", storage.path):
+            yield f"The storage {storage.id} needs {storage.path}, which only a script could mount."
 
 
 def _disks_afterwards(facts: RebuildFacts) -> Sequence[Disk] | None:
