@@ -195,7 +195,7 @@ async def test_the_plan_names_each_obstacle_of_a_pool_and_the_pages_show_the_poo
 async def test_a_notification_url_without_its_token_is_not_saved(tmp_path):
     async with open_world(tmp_path) as world:
         await world.start()
-        for url, status in (("gotify://127.0.0.1:9", 400), ("gotify://127.0.0.1:9/token", 200)):
+        for url, status in (("gotify://127.0.0.1:9", 422), ("gotify://127.0.0.1:9/token", 200)):
             await world.call(
                 "PATCH", "/api/settings", {"settings": {"notify.phone": {"url": url}}}, expect=status
             )

@@ -79,8 +79,8 @@ async def test_a_node_becomes_like_a_new_one(tmp_path, seed):
         path = f"/api/hosts/{host['id']}"
         with (machine.root / "root/.ssh/authorized_keys2").open("a") as keys:
             keys.write(f"{key('owner')}\n")
-        cmdline = machine.root / "etc/kernel/cmdline"
-        cmdline.write_text(f"{cmdline.read_text().strip()} hugepages=4\n")
+        with (machine.root / "etc/default/grub").open("a") as grub:
+            grub.write('GRUB_CMDLINE_LINUX="hugepages=4"\n')
         kept = {name: (machine.root / name).read_text() for name in KEPT_FILES}
 
         async def take(action):
