@@ -137,8 +137,8 @@ NO_PROFILE = Profile()
 class EarlierProfiles:
     """How provd treats what earlier profiles have written on a host."""
 
-    are_replaced: bool = True
-    """Whether what the present profile lacks is deleted. Otherwise nobody has described the host yet."""
+    replaced: frozenset[str] = frozenset({"kernel_arguments", "pci_passthrough", "ssh_keys"})
+    """The keys of which provd deletes the values that the present profile lacks."""
     kernel_arguments: frozenset[str] = frozenset()
     """All that provd has recorded as written for them."""
 

@@ -13,11 +13,11 @@ from provd.domain.hosts import Host, IPAddress
 from provd.domain.operations import Outcome
 from provd.domain.provisioning.network import link_addresses
 from provd.domain.provisioning.products import Product
-from provd.domain.provisioning.profile import NO_PROFILE, EarlierProfiles, Profile
+from provd.domain.provisioning.profile import EarlierProfiles, Profile
 from provd.domain.steps import Idle
 from provd.domain.text.wording import duration
 from provd.host_os.network import read_management
-from provd.host_os.profile.steps import KERNEL_ARGUMENTS, REMOVING, SCRIPT, SetupStep
+from provd.host_os.profile.steps import REMOVING, SCRIPT, SetupStep
 from provd.host_os.scripts import Run
 from provd.proxmox.context import OperationContext
 from provd.proxmox.ssh.host import HostSsh
@@ -39,14 +39,16 @@ class HostProfiles:
     def earlier(self, db: Db, host: Host) -> EarlierProfiles:
         """Return how provd treats what earlier profiles have written on the host.
 
-        Nothing is deleted if its type is gone, or if it has never had a profile here, as after an import.
+        It replaces the settings that the host's profile has or has had here: an imported node keeps the
+        others. If the host's type is gone, it replaces none.
         """
-        types = self.server_types
-        results = {title: profile_steps.results_of(db, host.id, title) for title in REMOVING}
+        types, profile = self.server_types, self.of(host)
+        results = {key: profile_steps.results_of(db, host.id, title) for key, title in REMOVING.items()}
+        owned = (key for key in REMOVING if results[key] or getattr(profile, key) is not None)
         has_type = types.of(host) is not None and types.product_of(host) is Product.PVE
         return EarlierProfiles(
-            are_replaced=has_type and (self.of(host) != NO_PROFILE or any(results.values())),
-            kernel_arguments=frozenset(" ".join(results[KERNEL_ARGUMENTS]).split()),
+            replaced=frozenset(owned if has_type else ()),
+            kernel_arguments=frozenset(" ".join(results["kernel_arguments"]).split()),
         )
 
     async def links(self, context: OperationContext, ssh: HostSsh) -> Sequence[IPAddress]:

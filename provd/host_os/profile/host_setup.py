@@ -82,7 +82,7 @@ class HostSetup:
 
     def may_differ(self, host: Host) -> bool:
         """Whether the host's type or profile describes anything, or a profile may have left something."""
-        return self._earlier(host).are_replaced or bool(self.steps(host))
+        return self.profiles.of(host).network is not None or bool(self.steps(host, removes=True))
 
     def _earlier(self, host: Host) -> EarlierProfiles:
         return self.store.read(lambda db: self.profiles.earlier(db, host))

@@ -93,7 +93,8 @@ class PassedDevices:
         """Why the node cannot do without these devices. Empty if it can."""
         reasons = (
             f"{VFIO} would take {listed(device.used)} from the node, which uses that. Remove {device.id} "
-            "from `pci_passthrough`, or stop using that on the node"
+            "from `pci_passthrough`, or stop using that on the node. If it has the LVM or RAID of a guest, "
+            "deactivate that with `vgchange -an GROUP` or `mdadm --stop DEVICE`"
             for device in self.devices
             if device.used
         )

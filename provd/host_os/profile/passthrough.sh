@@ -10,34 +10,13 @@ for id; do
     done
 done
 
-# The devices of mounts, swap, ZFS pools, Ceph, and the volume groups of storages.
-used_devices() {
-    cat "$r/proc/mounts" || return
-    groups="$(sed -n 's/^[[:space:]]*vgname  *//p' "$r/etc/pve/storage.cfg" | tr '\n' ' ')"
-    pvs --noheadings -o pv_name,vg_name | awk -v groups=" $groups " '$2 ~ /^ceph-/ || $2 != "" && index(groups, " " $2 " ")'
-    cat "$r/proc/swaps"
-    zpool status -LP
-    true
-} 2>/dev/null
-
-# Until vfio-pci has a controller, the node also activates the volumes that a guest has on its disks. They do not count.
-is_used() {
-    block="$r/sys/class/block/$1"
-    printf '%s\n' "$in_use" | grep -qwF -e "/dev/$1" -e "/dev/mapper/$(cat "$block/dm/name" 2>/dev/null || echo "$1")" && return
-    set -- "$r"/sys/fs/btrfs/*/devices/"$1"
-    [ ! -e "$1" ] || return 0
-    for holder in "$block"/holders/*; do
-        [ ! -e "$holder" ] || ! (is_used "${holder##*/}") || return 0
-    done
-    return 1
-}
-
 # Each disk, partition and network card that the node itself uses, with its path in sysfs.
 if [ $# != 0 ]; then
-    in_use="$(used_devices)" || exit
+    in_use="$(cat "$r/proc/mounts" && { cat "$r/proc/swaps"; zpool status -LP; true; } 2>/dev/null)" || exit
     for block in "$r"/sys/class/block/*; do
         name="${block##*/}"
-        is_used "$name" || continue
+        printf '%s\n' "$in_use" | grep -qwF "/dev/$name" ||
+            [ -n "$(ls -d "$block"/holders/* "$r"/sys/fs/btrfs/*/devices/"$name" 2>/dev/null)" ] || continue
         path="$(readlink -f "$block")"
         # With multipath, an NVMe disk belongs to a subsystem, which links to its controllers.
         case "$path" in */nvme-subsystem/*)

@@ -27,9 +27,9 @@ SCRIPT = "script"
 """The title of the step that runs the owner's script."""
 KERNEL_ARGUMENTS = "kernel arguments"
 SSH_KEYS = "SSH keys"
-REMOVING = (KERNEL_ARGUMENTS, passthrough.TITLE, SSH_KEYS)
-"""The titles of the steps that remove what they have written once the profile lacks it."""
-NEW_SYSTEM = EarlierProfiles(are_replaced=False)
+REMOVING = {"kernel_arguments": KERNEL_ARGUMENTS, "pci_passthrough": passthrough.TITLE, "ssh_keys": SSH_KEYS}
+"""The titles of the steps that remove what they have written once the profile lacks it, by key."""
+NEW_SYSTEM = EarlierProfiles(replaced=frozenset())
 
 _APPLY_AGAIN = "Apply the profile again when that is corrected"
 
@@ -141,8 +141,8 @@ def storage_step(storage: ProfileStorage, pools: DataPools) -> SetupStep:
 def steps_of(profile: Profile, earlier: EarlierProfiles = NEW_SYSTEM) -> Iterator[SetupStep]:
     """Yield a step for each setting that a profile has, in the order in which they run.
 
-    If it replaces `earlier` ones, each of `REMOVING` is among them. `HostSetup.steps` adds those that depend
-    on the host. The network is an operation's step of its own.
+    So does each setting that it replaces of `earlier` ones. `HostSetup.steps` adds those that depend on the
+    host. The network is an operation's step of its own.
     """
 
     def script(text: str, *values: str) -> Callable[[Run], Awaitable[str]]:
@@ -188,7 +188,7 @@ def steps_of(profile: Profile, earlier: EarlierProfiles = NEW_SYSTEM) -> Iterato
             downloads=True,
             seconds=1200,
         )
-    if profile.kernel_arguments or earlier.are_replaced:
+    if profile.kernel_arguments or "kernel_arguments" in earlier.replaced:
         arguments = profile.kernel_arguments or ()
         yield SetupStep(
             title=KERNEL_ARGUMENTS,
@@ -197,7 +197,7 @@ def steps_of(profile: Profile, earlier: EarlierProfiles = NEW_SYSTEM) -> Iterato
             advice="Check /etc/default/grub.d and /etc/kernel/cmdline on the host",
             seconds=300,
         )
-    if profile.pci_passthrough or earlier.are_replaced:
+    if profile.pci_passthrough or "pci_passthrough" in earlier.replaced:
         yield SetupStep(
             title=passthrough.TITLE,
             take=partial(passthrough.apply, ids=profile.pci_passthrough or ()),
@@ -205,7 +205,7 @@ def steps_of(profile: Profile, earlier: EarlierProfiles = NEW_SYSTEM) -> Iterato
             advice=_APPLY_AGAIN,
             seconds=300,
         )
-    if profile.ssh_keys or earlier.are_replaced:
+    if profile.ssh_keys or "ssh_keys" in earlier.replaced:
         yield SetupStep(
             title=SSH_KEYS,
             take=script(scripts.SSH_KEYS, *profile.ssh_keys or ()),

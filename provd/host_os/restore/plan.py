@@ -259,7 +259,7 @@ class RestorePlan:
     def owners_keys(self) -> Sequence[str]:
         """The lines of root's old authorized_keys2, without those of a profile and the temporary keys."""
         text = self.old.read(KEYS)
-        if self.earlier.are_replaced:
+        if "ssh_keys" in self.earlier.replaced:
             text = re.sub(rf"(?ms)^{KEYS_BEGIN}$.*?(^{KEYS_END}$|\Z)", "", text)
         lines = map(str.strip, text.splitlines())
         return [line for line in lines if line[:1] not in ("", "#") and "expiry-time=" not in line]
@@ -383,7 +383,8 @@ class RestorePlan:
             FileTopic.NIC_NAMES: profile.network,
             FileTopic.TIME: profile.ntp,
             "etc/resolv.conf": profile.dns,
-            paths.PASSTHROUGH: self.earlier.are_replaced or None,  # Only a profile writes it.
+            paths.PASSTHROUGH: "pci_passthrough" in self.earlier.replaced
+            or None,  # Only a profile writes it.
         }
         return path in self.configured or named.get(path, named.get(self.topics[path])) is not None
 

@@ -92,7 +92,7 @@ def kernel_arguments(system: SystemFiles) -> Sequence[str]:
 
 def profile_arguments(system: SystemFiles, earlier: EarlierProfiles) -> set[str]:
     """Return the kernel arguments that a system has only because of a profile, or has until its reboot."""
-    if not earlier.are_replaced:
+    if "kernel_arguments" not in earlier.replaced:
         return set()
     written = written_by_profile(system.read(PROFILE_FILE), earlier.kernel_arguments)
     of_others = Counter(_configured_arguments(system)) - Counter(written)

@@ -32,6 +32,18 @@ def test_an_iso_is_uploaded(lab: Homelab, page: Page, tmp_path: Path) -> None:
     assert lab.call("GET", "/api/images")["images"] == []
 
 
+def test_a_refused_upload_has_failed(lab, page, browser_errors, tmp_path):
+    browser_errors.announce("status of 409")
+    (tmp_path / "notes.iso").write_bytes(b"no ISO" * 20_000)
+    open_page(page, "/images")
+    page.get_by_role("button", name="Upload a file…").click()
+    dialog = page.get_by_role("dialog")
+    dialog.get_by_label("ISO of a Proxmox product").set_input_files(tmp_path / "notes.iso")
+    dialog.get_by_role("button", name="Upload").click()
+    expect(page.locator("[data-upload]")).to_contain_text("failed")
+    expect(page.get_by_role("button", name="Resume")).to_be_hidden()
+
+
 def test_an_iso_is_downloaded(lab: Homelab, page: Page) -> None:
     """The one that matches the cluster is preselected."""
     open_page(page, "/images")

@@ -6,6 +6,7 @@ import random
 import pytest
 
 from deploy.lab.machine.hardware import gpu_node
+from scenarios.cluster.connecting import hosts_of
 from scenarios.homelabs.seeds import chosen_seeds
 from support.daemon.world import open_world
 
@@ -105,3 +106,19 @@ async def test_a_node_becomes_like_a_new_one(tmp_path, seed):
 
         new, _ = await installed(world, 2, profile)
         assert written(machine, key("owner"), "hugepages=4") == written(new)
+
+
+async def test_an_imported_node_keeps_its_keys_until_its_profile_has_some(tmp_path):
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
+        machine = world.node_machine(3)
+        await world.start()
+        await world.power_on_node(machine)
+        await world.call("POST", "/api/cluster/import", {})
+        host = (await hosts_of(world))["pve3"]
+        keys = machine.root / "root/.ssh/authorized_keys2"
+        keys.write_text(f"# Profile in provd\n{key('laptop')}\n# End of the profile\n")
+        path = f"/api/hosts/{host['id']}"
+        for profile, stays in (({"dns": ["192.0.2.53"]}, True), ({"ssh_keys": []}, False)):
+            await world.call("PATCH", path, {"options": host["options"] | {"profile": profile}})
+            await world.until_over(await world.call("POST", f"{path}/apply-profile", {}, expect=202))
+            assert (key("laptop") in keys.read_text()) == stays

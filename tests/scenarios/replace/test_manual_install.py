@@ -31,6 +31,9 @@ async def test_a_node_of_three_gets_its_guest_at_once_and_its_packages_later(tmp
         versions.set_installed(world.cluster.machine_root("pve1"), NEWER)
         versions.publish(world.cluster.directory, NEWER)
         add_container(world, 101, "pve3")
+        write_file(world.lab.directory / "scripts/setup.sh", "#!/bin/sh\necho started\n")
+        profile = {"packages": ["htop"], "script": "setup.sh"}
+        await world.call("PATCH", path, {"options": host["options"] | {"profile": profile}})
         await world.call("POST", f"{path}/snapshots")
         await destroy(world, machine)
         with world.cluster.edit() as state:
@@ -66,7 +69,8 @@ async def test_a_node_of_three_gets_its_guest_at_once_and_its_packages_later(tmp
         assert set(world.node_states().values()) == {True}
         taken = [name for (name,) in world.rows("SELECT name FROM steps WHERE planned ORDER BY position")]
         assert taken.index("restore_guests") < taken.index("restore_packages")
-        assert set(world.rows("SELECT step FROM leftovers")) == {("match_versions",), ("await_internet",)}
+        left = {step for (step,) in world.rows("SELECT step FROM leftovers")}
+        assert left == {"match_versions", "profile", "await_internet"}
         assert "host.rebuild_started" not in await world.events(operation)
         assert not (machine.root / KEYS).exists()
         [disk] = (await world.host(host))["options"]["disks"]
@@ -80,6 +84,7 @@ async def test_a_node_of_three_gets_its_guest_at_once_and_its_packages_later(tmp
         )
         assert (await world.until_over(listed["operations"][0]))["outcome"] == "done"
         assert versions.installed(machine.root) == NEWER
+        assert (machine.root / "var/log/provd-script.log").read_text() == "started\n"
         assert world.rows("SELECT step FROM leftovers") == []
         for file in (world.log, *world.database.parent.glob(f"{world.database.name}*")):
             assert manual_install["password"].encode() not in file.read_bytes()

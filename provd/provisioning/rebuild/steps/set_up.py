@@ -125,12 +125,12 @@ async def _apply_profile(state: State, context: Context) -> str:
     """
     is_new = context.has_temporary_key
     host = context.host
-    has_secrets = context.services[HostProfiles].of(host).has_secrets
+    profile = context.services[HostProfiles].of(host)
     request = NO_REQUEST if context.operation.started_by == BY_PROVD else context.run_name
     steps = context.services[HostSetup].steps(host, context.operation.id, request, removes=not is_new)
-    if uplink.catches_up_later(context):  # The script starts once, so it waits for the packages.
+    if profile.packages and uplink.catches_up_later(context):  # The script starts once, so it waits for them.
         steps = [step for step in steps if step.title != profile_steps.SCRIPT]
-    if is_new and has_secrets:  # A host that joins no cluster has no step for this.
+    if is_new and profile.has_secrets:  # A host that joins no cluster has no step for this.
         await join.CONFIRM.do(context)
     if any(step.downloads and step.state is state for step in steps) and await uplink.are_downloads_postponed(
         context

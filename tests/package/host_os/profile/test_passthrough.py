@@ -74,23 +74,18 @@ SUBSYSTEM = "sys/devices/virtual/nvme-subsystem/nvme-subsys0"
     ("link", "target", "file", "text"),
     [
         ("block/sdz2", f"{BEHIND}/block/sdz/sdz2", "proc/mounts", "/dev/sdz2 / ext4 rw 0 0\n"),
-        ("block/sdz3", f"{BEHIND}/block/sdz/sdz3", "proc/mounts", "/dev/mapper/data-root / ext4 rw 0 0\n"),
-        ("block/sdz3", f"{BEHIND}/block/sdz/sdz3", "etc/pve/storage.cfg", "lvm: x\n\tvgname data\n"),
+        ("block/sdz3", f"{BEHIND}/block/sdz/sdz3", "sys/class/block/sdz3/holders/dm-0", ""),
         ("block/sdz1", f"{BEHIND}/block/sdz/sdz1", "zpool", "\t  /dev/sdz1  ONLINE\n"),
         ("block/nvme9n1", f"{SUBSYSTEM}/nvme9n1", "proc/mounts", "/dev/nvme9n1 /srv ext4 rw 0 0\n"),
         ("net/eth9", f"{BEHIND}/net/eth9", "sys/class/net/eth9/operstate", "up\n"),
     ],
-    ids=["mount", "LVM", "storage", "ZFS", "NVMe multipath", "NIC"],
+    ids=["mount", "LVM", "ZFS", "NVMe multipath", "NIC"],
 )
 async def test_a_device_that_the_node_uses_is_not_taken_from_it(node, link, target, file, text):
     for directory in (target, SUBSYSTEM, f"{BEHIND}/nvme/nvme9"):
         (node.root / directory).mkdir(parents=True, exist_ok=True)
     (node.root / SUBSYSTEM / "nvme9").symlink_to(node.root / BEHIND / "nvme/nvme9")
     (node.root / "sys/class" / link).symlink_to(node.root / target)
-    # A volume group that the node does not use may be that of a guest.
-    node.put(f"{BEHIND}/block/sdz/sdz3/holders/dm-9", "")
-    node.put("sys/class/block/dm-9/dm/name", "data-root\n")
-    node.program("pvs", "echo '  /dev/sdz3 data'\n")
     assert [each.obstacle for each in await drift(node.run, [SAS.id])] == [""]
     node.put(file, text)
 
@@ -99,3 +94,6 @@ async def test_a_device_that_the_node_uses_is_not_taken_from_it(node, link, targ
 
     assert PASSTHROUGH not in node.files()
     assert "Remove 1000:0087" in (await drift(node.run, [SAS.id]))[0].obstacle
+    if "holders" in file:  # As `vgchange -an` does.
+        (node.root / file).unlink()
+        assert await apply(node.run, [SAS.id]) == SAS.id

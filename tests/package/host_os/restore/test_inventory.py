@@ -648,7 +648,7 @@ async def test_only_the_keys_that_a_profile_has_dropped_are_lost(old):
     assert (await old.plan()).owners_keys == ["ssh-ed25519 own"]
     assert len(names((await old.forecast()).lost)["SSH keys that the profile no longer has"]) == 1
     assert not names((await old.forecast(profile=Profile(ssh_keys=("ssh-ed25519 admin",)))).lost)
-    imported = evolve(await old.plan(), earlier=EarlierProfiles(are_replaced=False))
+    imported = evolve(await old.plan(), earlier=EarlierProfiles(replaced=frozenset()))
     assert imported.owners_keys == ["ssh-ed25519 own", "ssh-ed25519 admin"]
 
 
