@@ -88,7 +88,8 @@ class DataPools:
         if not set(plan.to_confirm) <= set(self.confirmed):
             raise ProfileFailed(
                 f"nobody has confirmed the {plan.described}. Run `provd host apply-profile "
-                f"{self.host.hostname}`, which asks for that. A script needs --yes"
+                f"{self.host.hostname}`, which asks for that. In a script, run `provd host apply-profile "
+                f"{self.host.hostname} --yes`"
             )
         level = _LEVELS.get(storage.raid or "", "single")
         disks = [word for pair in identities.items() for word in pair]

@@ -62,8 +62,9 @@ def take_again(db: Db, operation_id: OperationId, titles: Iterable[str]) -> None
 
 def results_of(db: Db, host_id: HostId, title: str) -> list[str]:
     """Return the result of each step with this title that has run on the host. A failed one's is empty."""
-    query = """SELECT iif(step.outcome = 'done', step.detail, '') FROM operations JOIN profile_steps AS step
-                   ON operation_id = id WHERE host_id = ? AND title = ? AND step.outcome NOTNULL"""
+    query = """SELECT iif(step.outcome = 'done', step.detail, '')
+                 FROM profile_steps AS step CROSS JOIN operations ON operation_id = id
+                WHERE host_id = ? AND title = ? AND step.outcome NOTNULL"""
     return [row[0] for row in db.execute(query, (host_id, title))]
 
 
