@@ -64,7 +64,7 @@ build_drivers() {
 # Virtual functions and random addresses change at each start, and the link files match only Ethernet.
 fixed_cards() {
     for card in "$r"/sys/class/net/*; do
-        [ -e "$card/device" ] && [ ! -e "$card/device/physfn" ] && [ ! -e "$card/wireless" ] || continue
+        if [ ! -e "$card/device" ] || [ -e "$card/device/physfn" ] || [ -e "$card/wireless" ]; then continue; fi
         kind=
         [ ! -e "$card/addr_assign_type" ] || read -r kind <"$card/addr_assign_type"
         file="$card/bonding_slave/perm_hwaddr"
