@@ -24,7 +24,6 @@ from provd.admin.doctor.storage import check_credentials
 from provd.admin.settings import review
 from provd.admin.settings.keys import ROOT_HASH, why_not_stored
 from provd.admin.settings.layers import load_file, load_settings
-from provd.admin.settings.sealing import MASK
 from provd.baremetal.images.import_progress import ImportProgress
 from provd.baremetal.images.library import ImageLibrary
 from provd.cli import views
@@ -35,7 +34,7 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.checks import Check, Result, checks_view, healthy
 from provd.domain.errors import ConfigError, NotFound, Refused, StoreError
 from provd.domain.roles import Role
-from provd.domain.text.secrets import Secret
+from provd.domain.text.secrets import MASK, Secret
 from provd.proxmox.credentials.files import credentials_dir
 from provd.store.admin import settings
 from provd.store.admin.auth import User

@@ -51,7 +51,7 @@ from provd.domain.provisioning import install_plan
 from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
 from provd.domain.text.input_parser import NOT_A_KEY
 from provd.domain.text.printable import printable
-from provd.domain.text.secrets import Secret
+from provd.domain.text.secrets import MASK, Secret
 from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, error_reason, exists, read_file
 
 DEFAULT_CONFIG = Path("/etc/provd/provisioning.yaml")
@@ -499,7 +499,7 @@ def show_value(_: object, __: object, value: object) -> object:
     """
     match value:
         case Secret():
-            return "***"
+            return MASK
         case Path() | IPv4Network() | IPv4Address() | IPv6Address():
             return str(value)
         case tuple():

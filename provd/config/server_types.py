@@ -32,11 +32,11 @@ from provd.domain.provisioning.disk_options import (
     options_key,
 )
 from provd.domain.provisioning.products import Product
-from provd.domain.provisioning.profile import HIDDEN, NO_PROFILE, KernelArgument, Profile
+from provd.domain.provisioning.profile import NO_PROFILE, KernelArgument, Profile
 from provd.domain.text import input_parser
 from provd.domain.text.input_parser import NOT_A_KEY
 from provd.domain.text.printable import Prose
-from provd.domain.text.secrets import Secret
+from provd.domain.text.secrets import MASK, Secret
 from provd.system.small_files import is_missing
 
 CHECK_SECONDS = 0.5
@@ -140,7 +140,7 @@ class ServerType:
         for key, unset in (("lvm", DEFAULT_LVM), ("zfs", DEFAULT_ZFS), ("btrfs", DEFAULT_BTRFS)):
             if self.filesystem and getattr(self, key) != unset and key != options_key(self.filesystem):
                 yield (key,), f"is not for {self.filesystem}"
-        if self.profile.subscription_key == HIDDEN:
+        if self.profile.subscription_key == MASK:
             yield ("profile", "subscription_key"), "must be the key itself"
         if self.profile != NO_PROFILE and self.product is not Product.PVE:
             yield ("profile",), f"is for {Product.PVE.label} only, not for {self.product.label}"

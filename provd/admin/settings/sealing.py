@@ -8,10 +8,9 @@ from typing import Any
 from provd.admin.settings.keys import NOTIFY, SECRETS, SERVER_TYPES, path_of
 from provd.domain.errors import Problem, StoreError
 from provd.domain.text.input_parser import KeyPath
+from provd.domain.text.secrets import MASK
 from provd.store.admin.settings import StoredSetting, seal_context
 from provd.system.keys import Seal
-
-MASK = "***"
 
 
 def _secret_fields(key: str, value: object) -> Iterator[tuple[KeyPath, dict[str, Any], str]]:

@@ -15,14 +15,13 @@ from provd.domain.provisioning.profile_storage import ConfigId, ProfileStorage, 
 from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
 from provd.domain.text.patterns import matching
 from provd.domain.text.printable import AnyText
+from provd.domain.text.secrets import MASK
 
 LONGEST_VARIABLE = 10_000
-HIDDEN = "***"
-"""Stands for a secret in a host's options."""
 
 
 def parse_subscription_key(text: str) -> str:
-    if text != HIDDEN and not re.fullmatch(r"pve[1248][cbsp]-(arm-)?[0-9a-f]{10}", text):
+    if text != MASK and not re.fullmatch(r"pve[1248][cbsp]-(arm-)?[0-9a-f]{10}", text):
         raise Invalid("must be a subscription key of Proxmox VE, like pve2c-0123456789")
     return text
 

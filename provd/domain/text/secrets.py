@@ -7,6 +7,9 @@ import secrets
 from hashlib import blake2b
 from urllib.parse import quote
 
+MASK = "***"
+"""Stands for a secret that is not shown."""
+
 
 class Secret:
     """Wraps a secret. Only `reveal()` returns it, which is easy to search for."""
@@ -59,5 +62,5 @@ def without(secret: Secret | None, text: str) -> str:
     plain = secret.reveal()
     escaped = json.dumps(plain)[1:-1]
     for form in (plain, escaped, escaped.replace("/", r"\/"), html.escape(plain), quote(plain, safe="")):
-        text = text.replace(form, "***")
+        text = text.replace(form, MASK)
     return text

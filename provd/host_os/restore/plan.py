@@ -383,8 +383,8 @@ class RestorePlan:
             FileTopic.NIC_NAMES: profile.network,
             FileTopic.TIME: profile.ntp,
             "etc/resolv.conf": profile.dns,
-            paths.PASSTHROUGH: "pci_passthrough" in self.earlier.replaced
-            or None,  # Only a profile writes it.
+            # Only a profile writes it.
+            paths.PASSTHROUGH: True if "pci_passthrough" in self.earlier.replaced else None,
         }
         return path in self.configured or named.get(path, named.get(self.topics[path])) is not None
 

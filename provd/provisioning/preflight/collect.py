@@ -319,14 +319,15 @@ class Preflight:
         if machine is not None and known.disks is not None and future is None:
             machine = evolve(machine, disks=known.disks)
         credentials = self._access.credentials
+        profiles = HostProfiles(self._server_types)
         return RebuildFacts(
             at=now(),
             host=host,
             server_type=server_type,
             product=product,
             plan=plan,
-            profile=HostProfiles(self._server_types).of(host),
-            earlier_profiles=HostProfiles(self._server_types).earlier(db, host),
+            profile=profiles.of(host),
+            earlier_profiles=profiles.earlier(db, host),
             had_pools=data_pools.had_by(db, host_id),
             ssh=self._config.ssh,
             inventory=self._config.infrastructure,

@@ -8,9 +8,8 @@ from base64 import b64encode
 from collections.abc import Iterable, Iterator
 from urllib.parse import unquote
 
-from provd.admin.settings.sealing import MASK
 from provd.baremetal.installer.log import remove_secrets
-from provd.domain.text.secrets import Secret, without
+from provd.domain.text.secrets import MASK, Secret, without
 from provd.proxmox.credentials.api_token import FORM as CLUSTER_TOKEN
 from provd.web.http.auth import TOKEN_PREFIX
 

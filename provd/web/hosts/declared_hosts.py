@@ -9,7 +9,7 @@ from quart import Blueprint, Response, g
 
 from provd.domain.hosts import Host
 from provd.domain.provisioning.hidden_secrets import SECRET_FIELDS
-from provd.domain.provisioning.profile import HIDDEN
+from provd.domain.text.secrets import MASK
 from provd.parts import Parts
 from provd.provisioning.hosts.declared import (
     DeclaredHosts,
@@ -167,5 +167,5 @@ def _change_view(change: HostChange) -> HostChangeView:
 
 def _field_view(field: FieldChange) -> FieldChangeView:
     is_hidden = field.name.startswith(SECRET_FIELDS) and not sees_secrets()
-    before = HIDDEN if is_hidden and field.before is not None else field.before
+    before = MASK if is_hidden and field.before is not None else field.before
     return {"name": field.name, "before": before, "after": field.after}

@@ -11,7 +11,7 @@ from quart import g, has_request_context
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import SETTLED
 from provd.domain.operations import Operation
-from provd.domain.provisioning.hidden_secrets import has_secrets, hidden
+from provd.domain.provisioning.hidden_secrets import has_hidden_values, hidden
 from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
 from provd.monitoring.health import nodes
@@ -73,13 +73,13 @@ class HostRecord:
             )
         else:
             view = self.settled_view or _view(parts, self)
-        if has_secrets(self.host.options):
+        if has_hidden_values(self.host.options):
             return {**view, "options": for_visitor(json.loads(options_to_json(self.host.options)))}
         return view
 
     def json(self, parts: Parts) -> bytes:
         """Return the API view of the host as JSON, from the cache if it is idle."""
-        is_cached = parts.monitoring.node_watch.unsaved is None and not has_secrets(self.host.options)
+        is_cached = parts.monitoring.node_watch.unsaved is None and not has_hidden_values(self.host.options)
         return (self.settled_json if is_cached else None) or _json(self.view(parts))
 
 

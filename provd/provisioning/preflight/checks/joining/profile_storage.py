@@ -13,6 +13,7 @@ from provd.domain.checks import Check, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.disks.contents import LVM, ZFS, Content, may_have_zfs
 from provd.domain.disks.data_pools import PoolPlan, is_certain, not_again, plan_pools
+from provd.domain.disks.pool_member import ROOT_POOL
 from provd.domain.disks.selection import DiskSelection, Listing
 from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.install_plan import InstallPlan
@@ -26,7 +27,7 @@ from provd.host_os.profile.mount_points import nearest_mount_point
 from provd.host_os.restore import mounts
 from provd.provisioning.preflight.facts import RebuildFacts
 
-_OF_INSTALLER = {"lvm": Content(LVM, "pve"), "zfs": Content(ZFS, "rpool")}
+_OF_INSTALLER = {"lvm": Content(LVM, "pve"), "zfs": Content(ZFS, ROOT_POOL)}
 
 
 def new_pools(facts: RebuildFacts) -> Mapping[str, PoolPlan] | None:
