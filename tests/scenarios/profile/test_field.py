@@ -177,6 +177,8 @@ async def test_the_plan_names_each_obstacle_of_a_pool_and_the_pages_show_the_poo
         assert "differ in size" in await warnings(tank | {"raid": "raid1", "disks": ["largest hdd"] * 2})
         assert "storage nvme is lvmthin nvme/data. Use another `id`" in await warnings(thin)
         assert "needs the ZFS pool tank, which provd found on no disk" in await warnings(vms)
+        dumps = {"id": "dumps", "path": "/mnt/data/pve", "content": ["backup"]}
+        assert "needs /mnt/data/pve, which only a script could mount" in await warnings(dumps)
         assert "no GPU with the ID 10de:2204" in await warnings(pci_passthrough=["10de:2204", "10de:22ba"])
         assert await warnings(vms, tank | {"disks": ["DATA4"]}) == ""
 
