@@ -22,6 +22,7 @@ from provd.cli.errors import (
     Blocked,
     Failed,
     NotAccepted,
+    Outdated,
     TooSoon,
     Unanswered,
     Unreachable,
@@ -317,7 +318,7 @@ def error_of_response(
     detail = document.get("detail") or document.get("title") or f"provd answered {status}"
     detail = capitalized(detail, hostnames)
     if "checks" in document:
-        return Blocked(detail, document["checks"])
+        return (Outdated if document.get("outdated") else Blocked)(detail, document["checks"])
     if status == 401:
         return NotAccepted("The login is invalid or has expired. Run `provd login URL`, or set PROVD_TOKEN")
     if status in INVALID:

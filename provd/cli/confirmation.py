@@ -1,136 +1,206 @@
-"""Prints the checks and the summary before a rebuild, a replacement or an update is confirmed."""
+"""Shows the plan of an operation, asks what is open, and starts it. The daemon writes the plan."""
 
-import re
 import shutil
-from collections.abc import Iterable, Mapping, Sequence
-from typing import Literal, cast
+from collections.abc import Callable, Iterable, Mapping
+from functools import wraps
+from typing import Any, NamedTuple
 
 import click
 
 from provd.cli import views
-from provd.cli.output import WIDEST, print_checks, wrapped_text
-from provd.cli.provisioning.restore_preview import print_restore_preview
-from provd.cli.words import guest_labels
-from provd.domain.text.wording import counted
-
-type DryRun = (
-    views.InstallCheckView
-    | views.JoinView
-    | views.MemberCheckView
-    | views.MoveCheckView
-    | views.PreflightView
-    | views.RehearsalCheckView
-    | views.ReplacementView
-    | views.RescueView
+from provd.cli.client import Client, Json
+from provd.cli.cluster.root_login import retry_login
+from provd.cli.consents import missing_options, open_choices, to_go_on
+from provd.cli.errors import Blocked, Outdated
+from provd.cli.operations import finish
+from provd.cli.output import (
+    WIDEST,
+    can_ask,
+    choose,
+    confirm,
+    operation_options,
+    output_option,
+    print_checks,
+    print_json,
+    wrapped_text,
 )
-"""The result of an operation's checks. A field that several of them have means the same in each."""
+from provd.domain.text.labels import check_words
+from provd.domain.text.wording import counted
 
 verbose_option = click.option(
     "-v", "--verbose", is_flag=True, help="Show all checks and details before the question."
 )
 
 
-def print_findings(dry_runs: Sequence[DryRun], verbose: bool) -> None:
-    """Print the warnings and blockers of preflight reports to stderr, and count the other checks.
+class Flags(NamedTuple):
+    """The options that mean the same for each operation."""
 
-    A finding that several hosts share is printed once. With `verbose`, it prints all checks, the restore
-    preview and the steps of each host.
+    dry_run: bool = False
+    verbose: bool = False
+    waits: bool = False
+    yes: bool = False
+    output: str = "table"
+    force: bool | None = None
+    """None: the command has no such option."""
+
+    @property
+    def asks(self) -> bool:
+        return can_ask(self.yes) and not self.dry_run
+
+
+def plan_options(command: Callable[..., None]) -> Callable[..., None]:
+    """Add the options of `Flags` but `--force`, and pass all of them to the command as `flags`."""
+
+    @wraps(command)
+    def with_flags(*arguments: object, **options: Any) -> None:
+        flags = Flags(**{name: options.pop(name) for name in Flags._fields if name in options})
+        command(*arguments, flags=flags, **options)
+
+    return verbose_option(operation_options(output_option(with_flags)))
+
+
+class Draft[Plan: views.OperationPlanView]:
+    """A request that has not started yet, and its plan."""
+
+    anyway = "To start it anyway, use --force."
+
+    def __init__(
+        self, client: Client, path: str, request: Json, flags: Flags, *, returns: type[Plan]
+    ) -> None:
+        self.client = client
+        self.path = path
+        self.request = request
+        self.flags = flags
+        self._returns = returns
+        self._plan: Plan | None = None
+        self._asked: set[tuple[str, str]] = set()
+
+    @property
+    def plan(self) -> Plan:
+        """The dry run of the request as it is now. At a terminal, a wrong login in it is asked again."""
+        if self._plan is None:
+            self._plan = retry_login(
+                self.request.get("onto", {}),
+                lambda: self.client.post(self.path, self.request, dry_run="true", returns=self._returns),
+            )
+        return self._plan
+
+    def answer(self, **fields: object) -> None:
+        """Add fields to the request. That needs a new plan."""
+        self.request |= fields
+        self._plan = None
+
+    def run[Started](
+        self, started: type[Started], as_json: Callable[[Plan], object] = lambda plan: plan
+    ) -> Started | None:
+        """Ask what is open, show the plan, and start it after a confirmation. A dry run returns None.
+
+        `as_json` gives what a dry run prints with `-o json`. Raises `Blocked`.
+        """
+        flags = self.flags
+        while True:
+            while flags.asks and self.ask():
+                pass
+            if flags.dry_run and flags.output == "json":
+                print_json(as_json(self.plan))
+            self.show()
+            if flags.dry_run:
+                click.echo(f"{self.plan['effect']}\n{self.plan['message']}".strip(), err=True)
+                return None
+            self.confirm()
+            try:
+                return self.start(started)
+            except Outdated as changed:
+                if flags.yes or not self.plan["question"]:  # Nobody would confirm the new plan.
+                    raise
+                click.secho(f"\n{changed.message}", fg="yellow", err=True)
+                self.answer()
+
+    def run_operation(self, as_json: Callable[[Plan], object] = lambda plan: plan) -> None:
+        """Do as `run` for a single operation, and report or follow that."""
+        if started := self.run(views.OperationView, as_json):
+            finish(self.client, started, self.flags.waits, self.flags.output)
+
+    def ask(self, *, only_consents: bool = False) -> bool:
+        """Ask the open choices of the present plan. Returns whether the answers need a new one."""
+        for choice in open_choices(self.plan, self.request):
+            field, item = key = choice["field"], choice["item"]
+            if key in self._asked or not choice["question"] or (only_consents and not choice["check"]):
+                continue
+            if choice["follows"] and self._plan is None:
+                break
+            self._asked.add(key)
+            if (given := _ask(choice)) != choice["value"]:
+                self.answer(**{field: [*self.request.get(field, ()), item] if item else given})
+        return self._plan is None
+
+    def show(self, more: Mapping[str, Iterable[str]] = frozendict()) -> None:
+        """Print the findings and the summary, which ends with the sections of `more`. Raises `Blocked`."""
+        plan = self.plan
+        if not self.is_blocked:
+            print_findings(plan, self.flags.verbose)
+            print_summary({**plan["changes"], **plan["losses"], **more})
+            return
+        way_on = to_go_on(missing_options(plan, self.request), map(check_words, plan["still_blocked"]))
+        if not way_on and plan["overridable"] and self.flags.force is not None:
+            print_summary(plan["losses"])
+            way_on = f" {self.anyway}"
+        raise Blocked(plan["message"] + way_on, plan["checks"])
+
+    @property
+    def is_blocked(self) -> bool:
+        return self.plan["verdict"] == "blocked" and not (self.flags.force and self.plan["overridable"])
+
+    def confirm(self) -> None:
+        """Ask the question of the plan. Without one, or with `--yes`, the output still has its effect."""
+        effect, question = self.plan["effect"], self.plan["question"]
+        if effect and (self.flags.yes or not question):
+            click.echo(effect, err=True)
+        if question:
+            confirm(f"{effect} {question}".strip(), self.flags.yes, name=self.plan["typed_name"])
+
+    def start[Started](self, started: type[Started]) -> Started:
+        """Start the plan as it was shown. Raises `Outdated` if its losses have grown since."""
+        override = self.plan["override"] if self.flags.force else {}
+        request = {**self.request, **self.plan["as_shown"], **override}
+        return self.client.post(self.path, request, returns=started)
+
+
+def _ask(choice: views.PlanChoiceView) -> bool | str:
+    default = choice["default"]
+    if isinstance(default, bool):
+        return click.confirm(choice["question"], default, err=True)
+    return choose(choice["question"], {default: "", **choice["options"]})
+
+
+def print_findings(plan: views.OperationPlanView, verbose: bool) -> None:
+    """Print the findings of a plan to stderr, and count its other checks.
+
+    With `verbose`, it prints all checks, the details and the steps.
     """
-    reports = _as_preflights(dry_runs)
     if verbose:
-        for report in reports:
-            click.secho(f"{report['hostname']}:", bold=True, err=True)
-            print_checks(report["checks"], err=True)
-            print_restore_preview(report, err=True)
-            if report.get("steps"):
-                click.echo(click.wrap_text(f"Steps: {' → '.join(report['steps'])}"), err=True)
+        print_checks(plan["checks"], err=True)
+        print_lists(plan["details"], err=True)
+        if plan["steps"]:
+            click.echo(click.wrap_text(f"Steps: {' → '.join(plan['steps'])}"), err=True)
         return
-    host_checks = [
-        (report["hostname"], _without_lists(check, report))
-        for report in reports
-        for check in report["checks"]
-    ]
-    passed = sum(check["result"] == "ok" for _, check in host_checks)
-    notes = sum(_is_routine(check) for _, check in host_checks)
-    hosts_of: dict[tuple[str, ...], tuple[views.PreflightCheckView, list[str]]] = {}
-    for host, check in host_checks:
-        if check["result"] != "ok" and not _is_routine(check):
-            key = tuple(check[field] for field in ("name", "result", "message", "evidence", "advice"))
-            hosts_of.setdefault(key, (check, []))[1].append(host)
-    shown = [
-        check | {"message": _with_hostnames(check["message"], hosts, len(reports))}
-        for check, hosts in hosts_of.values()
-    ]
+    passed = sum(check["result"] == "ok" for check in plan["checks"])
+    notes = sum(check["routine"] for check in plan["checks"])
     counts = f"{counted(passed, 'check')} passed" + (f", {counted(notes, 'note')}" if notes else "")
-    print_checks(shown, f"{counts}. To see all: --verbose", err=True)
+    print_checks(plan["findings"], f"{counts}. To see all: --verbose", err=True)
 
 
-def _as_preflights(dry_runs: Sequence[DryRun]) -> Sequence[views.PreflightView]:
-    """Type dry runs as those of a rebuild. Read each field with `get` that the others may lack."""
-    return cast("Sequence[views.PreflightView]", dry_runs)
-
-
-def _without_lists(check: views.PreflightCheckView, report: views.PreflightView) -> views.PreflightCheckView:
-    """Shorten the warning about settings, whose lists follow in the summary."""
-    if (check["name"], check["result"]) == ("settings", "warning") and report.get("forecast"):
-        return check | {"message": "Not everything comes back. The summary below has the lists."}
-    return check
-
-
-def _is_routine(check: views.PreflightCheckView) -> bool:
-    return bool(check.get("routine"))
-
-
-def _with_hostnames(text: str, hosts: Sequence[str], total: int) -> str:
-    """Return `text` with the host names in front, unless it applies to all `total` hosts."""
-    return text if len(hosts) == total else f"{', '.join(hosts)}: {text}"
-
-
-def losses(dry_runs: Sequence[DryRun]) -> dict[str, list[str]]:
-    """Return what an operation migrates, interrupts, changes, archives and loses, for `print_summary`."""
-    reports = _as_preflights(dry_runs)
-
-    def lines(key: Literal["changes", "archived", "lost"]) -> list[str]:
-        """Return the entries of one list of all restore previews, each once, with the hosts it applies to."""
-        hosts_of: dict[str, dict[str, None]] = {}
-        for report in reports:
-            forecast = report.get("forecast")
-            for item in forecast.get(key, ()) if forecast else ():
-                # What every system has differs only in its size.
-                text = re.sub(r" \([\d.]+ \w+\)$", "", item["text"]) if item.get("usual") else item["text"]
-                hosts_of.setdefault(text, {})[report["hostname"]] = None
-        return [_with_hostnames(text, list(hosts), len(reports)) for text, hosts in hosts_of.items()]
-
-    restarts = [
-        name
-        for report in reports
-        if report.get("drain")
-        for name in guest_labels(report, report.get("interrupted", ()))
-    ]
-    off = [
-        name
-        for report in reports
-        if report.get("back_up_guests")
-        for name in guest_labels(report, report.get("sitting_out", ()))
-    ]
-    migrating = [
-        name
-        for report in reports
-        if report.get("drain")
-        for name in guest_labels(report, report.get("migrating", ()))
-    ]
-    return {
-        "Migrated": [", ".join(migrating)] if migrating else [],
-        "Interrupted": [", ".join([*restarts, *off])] if restarts or off else [],
-        "Changes": lines("changes"),
-        "Archived": lines("archived"),
-        "Lost": lines("lost"),
-    }
+def print_lists(sections: Mapping[str, Iterable[str]], *, err: bool) -> None:
+    """Print each section as its title, and its lines below that. Empty ones are left out."""
+    for title, texts in sections.items():
+        if lines := [f"  {text}" for text in texts]:
+            click.secho(f"{title}:", bold=True, err=err)
+            click.echo("\n".join(lines), err=err)
 
 
 def print_summary(parts: Mapping[str, Iterable[str]]) -> None:
     """Print titled sections to stderr in two columns, wrapped to the terminal. Empty ones are left out."""
-    indent = " " * (max(map(len, parts)) + 2)
+    indent = " " * (max(map(len, parts), default=0) + 2)
     width = min(shutil.get_terminal_size().columns, WIDEST) - len(indent)
     click.echo(err=True)
     for title, texts in parts.items():

@@ -1,32 +1,11 @@
-"""The confirmations that `--yes` does not give: asks for them at a terminal, or names their options."""
+"""The consents that `--yes` does not give: their options, and those that a request lacks."""
 
 from collections.abc import Iterable
-from typing import NamedTuple, cast
 
 import click
 
 from provd.cli import views
 from provd.cli.client import Json
-from provd.cli.confirmation import DryRun
-
-
-class Consent(NamedTuple):
-    """A confirmation about a dead node."""
-
-    field: str
-    """Its name in a request."""
-    need: str
-    """The field of a dry run that says whether it is needed."""
-    check: str
-    """The check that blocks without it."""
-    question: str
-
-
-CONSENTS = (
-    Consent("old_system_is_off", "needs_word", "old system", "Is the old system off, and does it stay off?"),
-    Consent("all_nodes_are_off", "last_node", "last node", "Are all old nodes off, and do they stay off?"),
-    Consent("lower_expected_votes", "needs_lower_votes", "quorum", "Lower the expected votes?"),
-)
 
 old_system_option = click.option(
     "--old-system-is-off", is_flag=True, help="Your confirmation that the old system is off and stays off."
@@ -41,21 +20,29 @@ lower_votes_option = click.option(
 )
 
 
-def open_consents(report: DryRun, body: Json) -> list[Consent]:
-    """Return the confirmations about a dead node that a dry run needs, and that its request lacks."""
-    return [consent for consent in CONSENTS if report.get(consent.need) and not body.get(consent.field)]
+def open_choices(plan: views.OperationPlanView, request: Json) -> list[views.PlanChoiceView]:
+    """Return the choices of a plan that the request does not answer. Only a yes answers a consent."""
+
+    def is_open(choice: views.PlanChoiceView) -> bool:
+        given = request.get(choice["field"])
+        if choice["item"]:
+            return choice["item"] not in (given or ())
+        return not given if choice["check"] else given is None
+
+    return list(filter(is_open, plan["choices"]))
 
 
-def _unaccepted(report: DryRun, body: Json) -> list[str]:
-    """Return the untested parts that a dry run needs, and that its request does not accept."""
-    untested = cast("views.ReplacementView", report).get("untested", ())
-    return [part for part in untested if part not in body.get("accept_untested", ())]
+def open_consents(plan: views.OperationPlanView, request: Json) -> list[views.PlanChoiceView]:
+    """Return the consents that a plan needs, and that its request lacks."""
+    return [choice for choice in open_choices(plan, request) if choice["check"]]
 
 
-def missing_options(report: DryRun, body: Json) -> list[str]:
-    """Return the options for all confirmations that a dry run needs, and that its request lacks."""
-    options = [f"--{consent.field.replace('_', '-')}" for consent in open_consents(report, body)]
-    return options + [f"--accept-untested {part}" for part in _unaccepted(report, body)]
+def missing_options(plan: views.OperationPlanView, request: Json) -> list[str]:
+    """Return the options for those consents. An option is named like its field, apart from `drain`."""
+    return [
+        f"--{'migrate-guests' if field == 'drain' else field.replace('_', '-')} {item}".strip()
+        for field, item in ((choice["field"], choice["item"]) for choice in open_consents(plan, request))
+    ]
 
 
 def to_go_on(options: Iterable[str], blockers: Iterable[str] = ()) -> str:
@@ -67,21 +54,3 @@ def to_go_on(options: Iterable[str], blockers: Iterable[str] = ()) -> str:
     others = ", ".join(blockers)
     first = f"resolve what else blocks ({others}), and " if others else ""
     return f"\nTo go on, {first}add: {named}" if named else ""
-
-
-def ask_consents(report: DryRun, body: Json) -> Json:
-    """Ask for the confirmations that block a dry run, and return the request fields of those given."""
-    blockers = [check for check in report["checks"] if check["result"] == "blocked"]
-    messages = {check["name"]: check["message"] for check in blockers}
-    given: Json = {}
-    for consent in open_consents(report, body):
-        if consent.check in messages and click.confirm(
-            f"{messages[consent.check]}\n{consent.question}", err=True
-        ):
-            given[consent.field] = True
-    for part in _unaccepted(report, body):
-        option = f"--accept-untested {part}"
-        why = "".join(f"{check['message']}\n" for check in blockers if option in check["advice"])
-        if click.confirm(f"{why}Accept the untested part “{part}”?", err=True):
-            given["accept_untested"] = [*(body | given).get("accept_untested", ()), part]
-    return given

@@ -55,20 +55,8 @@ class Blocked(click.ClickException):
         self.checks = checks
 
 
-def raise_if_blocked(
-    reports: Sequence[views.MemberCheckView | views.MoveCheckView | views.PreflightView],
-) -> None:
-    """Raise `Blocked` if any of the preflight reports is blocked.
-
-    The error has all checks of the first blocked host, and the additional blockers of the others.
-    """
-    if blocked := [report for report in reports if report["verdict"] == "blocked"]:
-        checks = list(blocked[0]["checks"])
-        for report in blocked[1:]:
-            checks += [
-                check for check in report["checks"] if check["result"] == "blocked" and check not in checks
-            ]
-        raise Blocked(" ".join(report["message"] for report in blocked), checks)
+class Outdated(Blocked):
+    """Nothing has started, because it would lose more than its plan has shown."""
 
 
 class Unreachable(click.ClickException):

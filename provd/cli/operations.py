@@ -21,7 +21,6 @@ from provd.cli.output import (
     print_table,
     yes_option,
 )
-from provd.cli.provisioning.selftest import print_result
 from provd.cli.timeout import or_has_timeout, timeout_option
 from provd.cli.updates.history import print_update_result
 from provd.cli.words import guest_progress, kind_of, title_of
@@ -130,7 +129,7 @@ def show(client: Client, operation: str, output: str) -> None:
     print_update_result(client, found)
     _print_script_output(client, found)
     if found["kind"] == "selftest":
-        print_result(client.get(f"/api/selftests/{found['id']}", returns=views.SelftestView))
+        print_test_result(client.get(f"/api/selftests/{found['id']}", returns=views.SelftestView))
 
 
 @operation.command()
@@ -259,6 +258,16 @@ def finish(
         check_outcome(started)
     elif output != "json":
         click.echo(f"Started {title}. To follow it: provd operation log -f {started['id']}", err=True)
+
+
+def print_test_result(result: views.SelftestView) -> None:
+    """Print a test installation's result: its setup, what it has proven and not, and its VM's state."""
+    click.echo(f"\nImage {result['image']}, as on {result['like']}: {result['firmware']}, {result['layout']}")
+    for title, lines in (("Proven", result["proven"]), ("Not proven", result["unproven"])):
+        if lines:
+            click.echo("\n  - ".join([f"{title}:", *lines]))
+    if result["proven"] or not result["outcome"]:  # A failure has it in its reason.
+        click.echo(result["machine"])
 
 
 def _print_script_output(client: Client, ended: views.OperationView) -> None:

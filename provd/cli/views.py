@@ -10,7 +10,8 @@ if TYPE_CHECKING:
     from provd.domain.checks import CheckView as CheckView
     from provd.domain.provisioning.plan_rows import PlanRowView as PlanRowView
     from provd.provisioning.manual_install.sheet.sheet import InstallerSheet as InstallerSheet
-    from provd.provisioning.preflight.view import PreflightCheckView as PreflightCheckView
+    from provd.provisioning.preflight.plan import OperationPlanView as OperationPlanView
+    from provd.provisioning.preflight.plan import PlanChoiceView as PlanChoiceView
     from provd.provisioning.preflight.view import PreflightView as PreflightView
     from provd.recovery.runbook.sheet import RecoverySheet as RecoverySheet
     from provd.recovery.runbook.sheet import RecoverySheetNode as RecoverySheetNode

@@ -71,7 +71,7 @@ def guest_label(guest: NamedGuest) -> str:
     return guest["label"]
 
 
-def guest_labels(report: views.PreflightView | views.RemovalView, guests: Iterable[str]) -> list[str]:
+def guest_labels(report: views.RemovalView, guests: Iterable[str]) -> list[str]:
     """Return the labels of these guests of a report."""
     return [report.get("labels", {}).get(guest, guest) for guest in guests]
 

@@ -108,6 +108,7 @@ class RehearsalStarter:
             checks=tuple(evolve(check, final=check.blocks) for check in checks),
             participle="rehearsed",
             update_preview=update_preview,
+            interrupted=(*update_preview.moved_with_restart, *update_preview.shut_down),
         )
         rehearsal = Rehearsal(
             mac=facts.host.mac,
@@ -122,6 +123,7 @@ class RehearsalStarter:
     async def start(self, host_id: HostId, request: RehearsalRequest, by: str) -> Operation:
         """Run the checks, and start the rehearsal. Raises `BlockedByChecks`."""
         report, options = await self.check(host_id, request)
+        report.raise_if_grown(request.shown_losses)
         report.raise_if_blocked()
         return await self.operations.start(host_id, Kind.REHEARSAL, by, options)
 

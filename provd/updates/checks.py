@@ -205,9 +205,10 @@ class NodeChecks:
         stop_request = StopRequest(
             purpose=Purpose.MAINTENANCE, guests=Guests.chosen(move=True, restart=restart_guests)
         )
-        checks = conditions.check(
-            stop_request, await self.preflight.stop_facts_reader.add_to(facts, stop_request)
-        )
+        stop_facts = await self.preflight.stop_facts_reader.add_to(facts, stop_request)
+        checks = conditions.check(stop_request, stop_facts)
+        restarted = tuple(plan_guests(stop_request, stop_facts).restarted)
+        checked = evolve(checked, report=evolve(checked.report, interrupted=restarted))
         if facts.guards.own_guest:
             checks.append(warning("provd", f"{facts.guards.own_guest}. It migrates to another node first."))
         if runs_provd(facts.host):
@@ -274,7 +275,9 @@ class NodeChecks:
             moved_with_restart=tuple(plan.restarted),
             shut_down=tuple(plan.shut_down),
         )
-        checked = evolve(checked, report=evolve(checked.report, update_preview=update_preview))
+        interrupted = (*plan.restarted, *plan.shut_down)
+        report = evolve(checked.report, update_preview=update_preview, interrupted=interrupted)
+        checked = evolve(checked, report=report)
         advised = [
             evolve(check, advice=f"{check.advice} {alternative}".strip()) if check.blocks else check
             for check in checks

@@ -21,6 +21,7 @@ from provd.domain.errors import ClusterFailed, Conflict, Invalid, NotFound, Prov
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation, kind_words
 from provd.domain.provisioning.restore import Restore
+from provd.domain.text.printable import AnyText
 from provd.domain.updates.packages import Updates
 from provd.domain.updates.rollout import (
     ROLLOUT_KINDS,
@@ -86,6 +87,8 @@ class RenewalRequest:
     unless provd has installed it."""
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that a dry run lists in `untested`."""
+    shown_losses: tuple[AnyText, ...] | None = None
+    """From `as_shown` of a dry run. With it, a start that would lose more gets status 409."""
 
     @property
     def restart_hosts(self) -> bool:
@@ -210,6 +213,7 @@ class Rollouts:
         await self.app_state.authority.require()
         checked = await self.check(request, kind, scheduled=scheduled is not None)
         for report, _ in checked:
+            report.raise_if_grown(request.shown_losses)
             report.raise_if_blocked()
         troubles = frozenset(trouble.key for trouble in rollout_checks.troubles(await self.survey()))
         timezone = (request.timezone or local_zone_name(now())) if request.window else None

@@ -9,6 +9,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostId
 from provd.domain.operations import Guests, Kind, Operation, Safeguards
 from provd.domain.provisioning.restore import Restore
+from provd.domain.text.printable import AnyText
 from provd.domain.updates.rollout import NodeOptions, Rollout, Window
 from provd.domain.updates.zones import parse_zone
 from provd.operations.runner import Operations
@@ -22,6 +23,8 @@ from provd.updates.options import UpdateOptions
 class MaintenanceRequest:
     restart_guests: bool = False
     """Allow provd to shut down guests that cannot migrate live, to move them and to start them again."""
+    shown_losses: tuple[AnyText, ...] | None = None
+    """From `as_shown` of a dry run. With it, a start that would lose more gets status 409."""
 
 
 @frozen(kw_only=True)
@@ -103,6 +106,11 @@ def _unpins(request: RestartRequest | NodeOptions) -> bool:
     return isinstance(request, RestartRequest) and request.unpin_kernel
 
 
+def _shown_losses(request: GuestRequest | NodeOptions) -> tuple[str, ...] | None:
+    """Return the losses that a request for one node has confirmed. A rollout compares them as it begins."""
+    return request.shown_losses if isinstance(request, GuestRequest) else None
+
+
 def _choice(request: GuestRequest | NodeOptions) -> GuestConsent:
     """Return what the request allows for guests that cannot migrate live."""
     return GuestConsent(restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests)
@@ -125,6 +133,7 @@ class RestartStarter:
     async def start_node(self, host_id: HostId, by: str, options: RestartRequest | NodeOptions) -> Operation:
         """Check the node, and start the operation that reboots it. Raises `BlockedByChecks`."""
         checked = await self.checks.restart(host_id, _choice(options), unpin=_unpins(options))
+        checked.report.raise_if_grown(_shown_losses(options))
         return await _start(self.operations, Kind.REBOOT, checked, by, drain=checked.drains, restart=True)
 
 
@@ -150,6 +159,7 @@ class UpdateStarter:
     async def start_node(self, host_id: HostId, by: str, options: UpdateRequest | NodeOptions) -> Operation:
         """Check the node, and start the operation that updates it. Raises `BlockedByChecks`."""
         checked = await self.check(host_id, options)
+        checked.report.raise_if_grown(_shown_losses(options))
         return await _start(
             self.operations,
             Kind.UPDATE,
@@ -163,6 +173,7 @@ class UpdateStarter:
     async def start_maintenance(self, host_id: HostId, by: str, request: MaintenanceRequest) -> Operation:
         """Check the node, and start the operation that puts it into maintenance. Raises `BlockedByChecks`."""
         checked = await self.checks.start_maintenance(host_id, restart_guests=request.restart_guests)
+        checked.report.raise_if_grown(request.shown_losses)
         return await _start(self.operations, Kind.MAINTENANCE, checked, by)
 
     async def end_maintenance(self, host_id: HostId, by: str) -> Operation:

@@ -1,21 +1,20 @@
 """`provd cluster`: the Proxmox VE cluster that hosts join."""
 
-from collections.abc import Sequence
+from operator import itemgetter
 
 import click
 
 from provd.cli import views
 from provd.cli.client import Client, Json
-from provd.cli.cluster.subscription import subscription_field, subscription_option
-from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
-from provd.cli.errors import Blocked, raise_if_blocked
+from provd.cli.cluster.subscription import subscription_option
+from provd.cli.confirmation import Draft, Flags, plan_options
+from provd.cli.errors import Blocked
 from provd.cli.operations import finish_all
 from provd.cli.output import (
     can_ask,
     complete_host,
     confirm,
     guests_option,
-    operation_options,
     output_option,
     print_checks,
     print_dry_run,
@@ -29,7 +28,6 @@ from provd.cli.provisioning.restore_preview import (
     keep_password_option,
     rebuild_fields,
     restore_option,
-    root_password,
     untested_option,
 )
 from provd.cli.tree.grouped_help import CLUSTER_JOBS, SectionedGroup
@@ -47,9 +45,7 @@ def cluster() -> None:
 @click.argument("hosts", nargs=-1, shell_complete=complete_host)
 @subscription_option
 @test_option
-@verbose_option
-@operation_options
-@output_option
+@plan_options
 @click.pass_obj
 def create(
     client: Client,
@@ -57,11 +53,7 @@ def create(
     hosts: tuple[str, ...],
     subscription: bool | None,
     test_minutes: int,
-    verbose: bool,
-    dry_run: bool,
-    waits: bool,
-    yes: bool,
-    output: str,
+    flags: Flags,
 ) -> None:
     """Erase hosts, and install them as a new cluster.
 
@@ -71,24 +63,18 @@ def create(
     if not hosts and (test_minutes or subscription is not None):
         raise click.UsageError("Missing argument 'HOSTS...'.")
     if not hosts:
-        _convert_standalone_node(client, name, dry_run, yes, output)
+        _convert_standalone_node(client, name, flags.dry_run, flags.yes, flags.output)
         return
     ids = [client.host(host)["id"] for host in hosts]
-    request = {"name": name, "hosts": ids, "test_minutes": test_minutes}
-    checked = check_hosts(client, "/api/cluster/create", request, verbose)
-    request |= subscription_field(subscription, yes or dry_run)
-    print_summary(
-        {"Create": ["The first host creates the cluster. The others join it."], **losses(checked["hosts"])}
-    )
-    if dry_run:
-        _print_erasure(checked, output)
+    request: Json = {"name": name, "hosts": ids, "test_minutes": test_minutes}
+    request |= {} if subscription is None else {"subscription": subscription}
+    draft = Draft(client, "/api/cluster/create", request, flags, returns=views.CheckedHosts)
+    if not (started := draft.run(views.NewClusterView, as_json=itemgetter("hosts"))):
         return
-    confirm_erasure(checked, f"Create the cluster {name}?", yes)
-    started = client.post("/api/cluster/create", request, returns=views.NewClusterView)["operations"]
-    if output == "json" and not waits:
-        print_json(started)
-        return
-    finish_all(client, started, waits, output)
+    if flags.output == "json" and not flags.waits:
+        print_json(started["operations"])
+    else:
+        finish_all(client, started["operations"], flags.waits, flags.output)
 
 
 def _convert_standalone_node(client: Client, name: str, dry_run: bool, yes: bool, output: str) -> None:
@@ -120,50 +106,27 @@ def _convert_standalone_node(client: Client, name: str, dry_run: bool, yes: bool
 @keep_password_option
 @untested_option
 @window_options
-@verbose_option
-@operation_options
-@output_option
+@plan_options
 @click.pass_obj
 def renew(
     client: Client,
+    /,
     hosts: tuple[str, ...],
-    restart_guests: bool,
-    restore: str | None,
-    keep_root_password: bool | None,
-    accept_untested: tuple[str, ...],
     window: str | None,
     timezone: str | None,
-    verbose: bool,
-    dry_run: bool,
-    waits: bool,
-    yes: bool,
-    output: str,
+    flags: Flags,
+    **options: object,
 ) -> None:
     """Erase and install all nodes, one at a time.
 
     With HOSTS, only those. The guests of each node migrate to other nodes first, and back afterwards.
     `provd cluster rollout` shows the progress, and pauses, resumes or ends it.
     """
-    request = {
-        "hosts": [client.host(host)["id"] for host in hosts] or None,
-        "restart_guests": restart_guests,
-        **window_fields(window, timezone),
-    }
-    if keep_root_password is None and can_ask(yes) and not dry_run:
-        question = "Keep the root passwords that provd has not installed?"
-        keep_root_password = None if click.confirm(question, default=True, err=True) else False
-    request |= rebuild_fields(
-        {"restore": restore, "accept_untested": accept_untested, "keep_root_password": keep_root_password}
-    )
-    checked = check_hosts(client, ROLLOUT, request, verbose)
-    happens = "One node at a time leaves the cluster, is installed, and joins it again."
-    passwords = [line for report in checked["hosts"] for line in root_password(report).get("Password", ())]
-    print_summary({"Rebuild": [happens], "Password": dict.fromkeys(passwords), **losses(checked["hosts"])})
-    if dry_run:
-        _print_erasure(checked, output)
-        return
-    confirm_erasure(checked, "Rebuild them in this order?", yes)
-    finish_rollout(client, client.post(ROLLOUT, request, returns=views.RenewalStatus), waits, output)
+    ids = [client.host(host)["id"] for host in hosts]
+    request = {"hosts": ids or None, **rebuild_fields(options), **window_fields(window, timezone)}
+    draft = Draft(client, ROLLOUT, request, flags, returns=views.CheckedHosts)
+    if started := draft.run(views.RenewalStatus, as_json=itemgetter("hosts")):
+        finish_rollout(client, started, flags.waits, flags.output)
 
 
 @cluster.command("rollout")
@@ -203,43 +166,6 @@ def rollout(client: Client, action: str, host: str | None, waits: bool, yes: boo
         finish_rollout(client, found, waits, output)
     else:
         print_rollout(found, output)
-
-
-def check_hosts(client: Client, path: str, request: Json, verbose: bool) -> views.CheckedHosts:
-    """Send a request that erases hosts as a dry run, print its findings, and return the response.
-
-    Raises `Blocked` if a host is blocked.
-    """
-    checked = client.post(path, request, dry_run="true", returns=views.CheckedHosts)
-    raise_if_blocked(checked["hosts"])
-    print_findings(checked["hosts"], verbose)
-    return checked
-
-
-def _print_erasure(checked: views.CheckedHosts, output: str) -> None:
-    """Print the result of a dry run that has checked several hosts."""
-    if output == "json":
-        print_json(checked["hosts"])
-    else:
-        print_dry_run(_erasure(checked["hosts"]), output)
-
-
-def _erasure(reports: Sequence[views.PreflightView]) -> str:
-    """Return the sentence that names the disks to erase on these hosts."""
-    disks = (f"{', '.join(report['disks']) or 'the disk'} of {report['hostname']}" for report in reports)
-    return f"This erases {'; '.join(disks)}."
-
-
-def confirm_erasure(checked: views.CheckedHosts, question: str, yes: bool) -> None:
-    """Ask to confirm that the disks of the checked hosts are erased. With `yes`, only list them.
-
-    If these hosts are the whole cluster, the user has to type its name.
-    """
-    reports = checked["hosts"]
-    if yes:  # The question does not name the disks then.
-        for report in reports:
-            click.echo(f"{report['hostname']}: erases {', '.join(report['disks'])}", err=True)
-    confirm(f"{_erasure(reports)} {question}", yes, name=checked.get("whole_cluster"))
 
 
 @cluster.command()

@@ -9,7 +9,7 @@ from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.errors import EXIT_CHANGES, Failed, WrongUse
 from provd.cli.operations import finish
-from provd.cli.output import complete_host, confirm, operation_options, output_option, print_json
+from provd.cli.output import can_ask, complete_host, confirm, operation_options, output_option, print_json
 from provd.domain.text.wording import counted, listed
 
 
@@ -29,9 +29,9 @@ def apply_profile(
 ) -> None:
     """Apply the profile to a running node again.
 
-    Prints each difference with its old and new value, and removes it. It also imports the node's data pools,
-    and runs the script again. It does not reboot the host. With --dry-run, the exit code is 5 if there is a
-    difference.
+    Prints each difference with its old and new value, asks at a terminal, and removes it. It also imports the
+    node's data pools, and runs the script again. It does not reboot the host. With --dry-run, the exit code
+    is 5 if there is a difference.
     """
     if everyone == (host is not None):
         raise WrongUse("Name one host, or use --all")
@@ -82,12 +82,16 @@ def _apply_to_all(client: Client, nodes: Sequence[views.DriftView], yes: bool, o
 
 
 def _start(client: Client, node: views.DriftView, yes: bool) -> views.OperationView:
-    """Start the operation. A script without --yes confirms no disks, and so gets no pool on them."""
-    is_confirmed = bool(node["pool_disks"]) and (yes or sys.stdin.isatty())
-    if is_confirmed:
-        confirm(f"Use the blank disks {listed(node['pool_disks'], 30)} for that?", yes)
-    body = {"pool_disks": node["pool_disks"]} if is_confirmed else {}
-    return client.post(f"/api/hosts/{node['host_id']}/apply-profile", body, returns=views.OperationView)
+    """Ask at a terminal, and start the operation.
+
+    A script needs no --yes, but without it confirms no disks, and so gets no pool on them.
+    """
+    disks = node["pool_disks"] if yes or sys.stdin.isatty() else ()
+    if can_ask(yes):
+        uses = f"This uses the blank disks {listed(disks, 30)}. " if disks else ""
+        confirm(f"{uses}Apply the profile to {node['hostname']}?", yes)
+    path = f"/api/hosts/{node['host_id']}/apply-profile"
+    return client.post(path, {"pool_disks": disks}, returns=views.OperationView)
 
 
 def _require_read(nodes: Sequence[views.DriftView]) -> None:

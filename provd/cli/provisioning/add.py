@@ -9,8 +9,8 @@ import click
 from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.cluster.subscription import subscription_field, subscription_option
-from provd.cli.confirmation import print_summary
-from provd.cli.consents import ask_consents, missing_options, to_go_on
+from provd.cli.confirmation import Draft, Flags, print_summary
+from provd.cli.consents import missing_options, to_go_on
 from provd.cli.errors import Blocked, Failed, WrongUse
 from provd.cli.operations import finish, idle_host
 from provd.cli.output import (
@@ -37,7 +37,6 @@ from provd.cli.provisioning.new_machine import (
     start_inspection,
     unregistered_mac,
 )
-from provd.cli.provisioning.plan_rows import plan_lines
 from provd.cli.provisioning.restore_preview import untested_option
 from provd.cli.provisioning.system_disks import contents
 from provd.cli.provisioning.wipe import describe_disk
@@ -203,10 +202,13 @@ def install(
     disks = _choose_disks(found, options["keys"])
     request = _request(found, disks, options, force=force, yes=yes or dry_run)
     path = f"/api/hosts/{client.host(found['hostname'])['id']}/install"
-    report = client.post(path, request, dry_run="true", returns=views.InstallCheckView)
-    if asks and (answers := _ask_network(report, request) | ask_consents(report, request)):
-        request |= answers
-        report = client.post(path, request, dry_run="true", returns=views.InstallCheckView)
+    draft = Draft(client, path, request, Flags(), returns=views.InstallCheckView)
+    if asks:
+        network = _ask_network(draft.plan, request)
+        draft.ask()
+        if network:
+            draft.answer(**network)
+    report, request = draft.plan, draft.request
     if dry_run and output == "json":
         print_json(report)
     _show_checks(
@@ -215,7 +217,7 @@ def install(
     system = report["system"]
     if not options["filesystem"] and found["proposal"]["reason"] and system != found["proposal"]["system"]:
         click.echo(_proposed_command(found), err=True)
-    print_summary({"Settings": plan_lines(report["plan"])})
+    print_summary(report["changes"])
     what = f"{request['hostname']} with {system['label']}" if system else request["hostname"]
     erased = "; ".join(f"{describe_disk(disk)}: {contents(disk)}" for disk in disks)
     plan = f"This installs {what}. The machine is {found['machine']}. It erases {erased}."
@@ -231,8 +233,7 @@ def install(
         return
     confirm_plan(plan, yes)
     try:
-        request |= chosen_fields({"pool_disks": report["pool_disks"]})
-        started = client.post(path, request, returns=views.OperationView)
+        started = draft.start(views.OperationView)
     except Blocked as refusal:  # Its advice is that of a rebuild, and names the fields of the API.
         of_plan = {check["name"]: check for check in report["checks"] if check["result"] == "blocked"}
         checks = [of_plan.get(check["name"], check) for check in refusal.checks]

@@ -4,18 +4,9 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client, Json
-from provd.cli.cluster.root_login import retry_login
-from provd.cli.confirmation import print_findings, verbose_option
-from provd.cli.consents import missing_options, to_go_on
-from provd.cli.errors import Blocked, WrongUse
-from provd.cli.operations import finish
-from provd.cli.output import (
-    confirm_plan,
-    operation_options,
-    output_option,
-    password_file_option,
-    print_json,
-)
+from provd.cli.confirmation import Draft, Flags, plan_options
+from provd.cli.errors import WrongUse
+from provd.cli.output import password_file_option
 from provd.cli.provisioning.manual_install import ask_manual_login, fingerprint_option
 from provd.cli.provisioning.restore_preview import untested_option
 
@@ -33,9 +24,7 @@ PATH = "/api/fresh-system/join"
 @click.option("--type", "server_type", metavar="KEY", help="Its server type, if there are several.")
 @untested_option
 @click.option("--force", is_flag=True, help="Start although checks are blocked, if they can be overridden.")
-@verbose_option
-@operation_options
-@output_option
+@plan_options
 @click.pass_obj
 def join(
     client: Client,
@@ -43,12 +32,7 @@ def join(
     onto: str,
     fingerprint: str | None,
     password: str | None,
-    force: bool,
-    dry_run: bool,
-    verbose: bool,
-    waits: bool,
-    yes: bool,
-    output: str,
+    flags: Flags,
     **options: object,
 ) -> None:
     """Add a system that you installed as a node.
@@ -61,20 +45,4 @@ def join(
         raise WrongUse("Give --address, --gateway and --dns together")
     body: Json = {name: value for name, value in (*options.items(), ("address", address)) if value}
     body["onto"] = ask_manual_login(client, onto, fingerprint, password)
-    report = retry_login(
-        body["onto"], lambda: client.post(PATH, body, dry_run="true", returns=views.JoinView)
-    )
-    if dry_run and output == "json":
-        print_json(report)
-    if report["verdict"] == "blocked" and not (force and report["overridable"]):
-        advice = " To add it anyway, use --force." if report["overridable"] else ""
-        raise Blocked(
-            report["message"] + (to_go_on(missing_options(report, body)) or advice), report["checks"]
-        )
-    print_findings([report], verbose)
-    if dry_run:
-        click.echo(f"{report['plan']}\n{report['message']}", err=True)
-        return
-    confirm_plan(report["plan"], yes)
-    body["force"] = [check["name"] for check in report["checks"] if check["overridable"]] if force else []
-    finish(client, client.post(PATH, body, returns=views.OperationView), waits, output)
+    Draft(client, PATH, body, flags, returns=views.JoinView).run_operation()

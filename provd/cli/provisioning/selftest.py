@@ -4,9 +4,11 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client
-from provd.cli.errors import Blocked, WrongUse
+from provd.cli.confirmation import Draft, Flags
+from provd.cli.errors import WrongUse
 from provd.cli.follow import check_outcome
-from provd.cli.output import complete_host, confirm, output_option, print_checks, print_json, yes_option
+from provd.cli.operations import print_test_result
+from provd.cli.output import complete_host, output_option, print_json, yes_option
 from provd.cli.timeout import timeout_option
 lazy from provd.cli.wait import wait
 
@@ -53,21 +55,10 @@ def selftest(
             raise WrongUse("--destroy takes no other options")
         _destroy(client, output)
         return
-    checked = client.post(PATH, request, dry_run="true", returns=views.SelftestCheckView)
-    if dry_run and output == "json":
-        print_json(checked)
-    else:
-        print_checks(checked["checks"], checked["summary"] or "The test cannot start.", err=not dry_run)
-    if checked["choice"] is None:
-        raise click.exceptions.Exit(Blocked.exit_code)
-    if not dry_run:
-        confirm("Start the test?", yes)
-        _finish(
-            client,
-            client.post(PATH, {**request, **checked["choice"]}, returns=views.OperationView),
-            waits,
-            output,
-        )
+    flags = Flags(dry_run=dry_run, verbose=True, yes=yes, output=output)
+    draft = Draft(client, PATH, request, flags, returns=views.SelftestCheckView)
+    if started := draft.run(views.OperationView):
+        _finish(client, started, waits, output)
 
 
 def _finish(client: Client, operation: views.OperationView, waits: bool, output: str) -> None:
@@ -84,20 +75,10 @@ def _finish(client: Client, operation: views.OperationView, waits: bool, output:
     elif not waits:
         click.echo(f"Started the test. To follow it: provd operation log -f {number}", err=True)
     else:
-        print_result(result)
+        print_test_result(result)
     if waits:
         check_outcome(operation)
         click.echo("The test has passed.", err=True)
-
-
-def print_result(result: views.SelftestView) -> None:
-    """Print a test installation's result: its setup, what it has proven and not, and its VM's state."""
-    click.echo(f"\nImage {result['image']}, as on {result['like']}: {result['firmware']}, {result['layout']}")
-    for title, lines in (("Proven", result["proven"]), ("Not proven", result["unproven"])):
-        if lines:
-            click.echo("\n  - ".join([f"{title}:", *lines]))
-    if result["proven"] or not result["outcome"]:  # A failure has it in its reason.
-        click.echo(result["machine"])
 
 
 def _destroy(client: Client, output: str) -> None:

@@ -126,9 +126,7 @@ def _erasure(
     return f"This erases disks of {hostname}: {named}{also}."
 
 
-def discarded_guests_clause(
-    report: views.PreflightView | views.WipeChecksView, guests: Sequence[str] = ()
-) -> str:
+def discarded_guests_clause(report: views.WipeChecksView) -> str:
     """Return the end of a sentence that names the guests that are lost if the blockers are overridden.
 
     It is empty if there are none.
@@ -136,7 +134,7 @@ def discarded_guests_clause(
     if named := ", ".join(guest["text"] for guest in report.get("given_up", ())):
         return f", and discards the guests {named}"
     is_blocked = any(check["name"] == "guests" and check["overridable"] for check in report["checks"])
-    return f", and discards its guests {', '.join(guests)}".rstrip() if is_blocked else ""
+    return ", and discards its guests" if is_blocked else ""
 
 
 def describe_disk(disk: views.InspectedDiskView | views.WipedDiskView) -> str:

@@ -8,12 +8,8 @@ from attrs import define, field
 
 from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
-from provd.cli.consents import (
-    ask_consents,
-    missing_options,
-    open_consents,
-    to_go_on,
-)
+from provd.cli.confirmation import Flags
+from provd.cli.consents import missing_options, open_consents, to_go_on
 from provd.cli.errors import Blocked, Failed, Unfinished
 from provd.cli.follow import check_outcome
 from provd.cli.operations import finish
@@ -198,9 +194,9 @@ class Recovery:
         if self.asks or self.dry_run:
             return
         report = self._preview_replacement(answer)
-        if open_consents(report, self.consents) or not self.yes:
+        checks = {consent["check"] for consent in _about_the_node(report, self.consents)}
+        if checks or not self.yes:
             options = missing_options(report, self.consents) + ([] if self.yes else ["--yes"])
-            checks = {consent.check for consent in open_consents(report, self.consents)}
             may_be_reset = answer["step"] == "find_node"
             reset = f" {answer['message']} Then try again in three minutes." if may_be_reset else ""
             raise Blocked(
@@ -210,8 +206,12 @@ class Recovery:
             )
 
     def _preview_replacement(self, answer: views.NextStepView) -> views.ReplacementView:
-        return answer["replacement"] or replace.check_replacement(
-            self.client, f"{self.path}/replace", self.consents
+        return answer["replacement"] or self._replacement(dict(self.consents)).plan
+
+    def _replacement(self, request: Json) -> replace.Replacement:
+        flags = Flags(verbose=self.verbose, yes=self.yes, force=False)
+        return replace.Replacement(
+            self.client, f"{self.path}/replace", request, flags, returns=views.ReplacementView
         )
 
     def _unsaved(self, report: views.ReplacementView) -> list[views.GuestFateView]:
@@ -227,7 +227,7 @@ class Recovery:
     def _replacement_warning(self, report: views.ReplacementView) -> str:
         """Return what the replacement makes final, and the guests for which --yes does not confirm it."""
         limit = "must then stay off the network" if report.get("standalone") else "cannot rejoin"
-        warning = f"The replacement {replace.lockout(report)}. A repaired old system {limit}."
+        warning = f"The replacement {report['lockout']}. A repaired old system {limit}."
         if unsaved := self._unsaved(report):
             warning += f" {_only_data(unsaved)} So --yes stops before the replacement."
         return warning
@@ -344,46 +344,44 @@ class Recovery:
             raise click.exceptions.Exit
         if self._was_back():
             self.consents = chosen_fields({"accept_untested": self.consents.get("accept_untested")})
-        path = f"{self.path}/replace"
         body = self.consents | chosen_fields({"mac": self.mac})
         body |= replace.login_fields(self.client, self.name, self.onto, self.fingerprint, self.password)
-        report = replace.check_replacement(self.client, path, body)
+        draft = self._replacement(body)
+        first = draft.plan
         if self.asks:
-            body |= ask_consents(report, body)
+            draft.ask(only_consents=True)
         elif self.dry_run:
-            body |= {consent.field: True for consent in open_consents(report, body)}
-        body["restore_guests"] = report["recommended_guests"]
-        body["newer_replicas"] = {}  # provd has chosen these guests, so the owner has declined no replica.
-        body |= {"keep_root_password": None if self.keeps_password else False, "start_as_before": True}
-        report = replace.check_replacement(self.client, path, body)
-        self._show_replacement(report, body)
+            draft.answer(**{consent["field"]: True for consent in _about_the_node(first, body)})
+        draft.answer(
+            restore_guests=first["recommended_guests"],
+            newer_replicas={},  # provd has chosen these guests, so the owner has declined no replica.
+            keep_root_password=None if self.keeps_password else False,
+            start_as_before=True,
+        )
+        self._show_replacement(draft)
+        report = draft.plan
         if self.dry_run:
             click.echo(self._replacement_warning(report))
             raise click.exceptions.Exit
         self._warn_of_unsaved(report)
-        replace.confirm_replacement(report, body, self.yes)
+        draft.confirm()
         if self._was_back():
             raise Blocked(f"{self.name} was online meanwhile. Switch it off, and run this command again.")
         move = self.client.get(f"{self.path}/move", returns=views.MoveView)
         if move["off_at"] is None:  # After a move, the replacement brings those back.
             away = (guest for guest in report["guests"] if guest["fate"] in ("recovered", "moved"))
             self._moved = {guest["vmid"]: guest_label(guest) for guest in away}
-        self._follow(replace.start_replacement(self.client, path, report, body, force=False))
+        self._follow(draft.start(views.OperationView))
 
-    def _show_replacement(self, report: views.ReplacementView, body: Json) -> None:
+    def _show_replacement(self, draft: replace.Replacement) -> None:
         """Print the plan of the replacement, without explaining a loss that the rescue has explained."""
-        lost = {guest["vmid"] for guest in report["guests"] if guest["lost"]}
-        shown = [
-            guest | {"message": "It is lost."}
-            if guest["fate"] == "lost" and self._is_explained(guest)
-            else guest
-            for guest in report["guests"]
+        fates = draft.plan["guests"]
+        draft.explained = [
+            guest["vmid"] for guest in fates if guest["fate"] == "lost" and self._is_explained(guest)
         ]
-        replace.show_replacement(
-            report | {"guests": shown}, body, force=False, verbose=self.verbose, with_plan=True
-        )
-        self._explained = lost
-        self._promised = {guest["vmid"] for guest in report["guests"]} - lost
+        draft.show()
+        self._explained = {guest["vmid"] for guest in fates if guest["lost"]}
+        self._promised = {guest["vmid"] for guest in fates} - self._explained
 
     def _is_explained(self, guest: views.GuestFateView | views.GuestTaskView) -> bool:
         """Whether a lost guest's message can be left out: this run has shown it, and no disk may be left."""
@@ -497,6 +495,11 @@ class Recovery:
             click.echo(f"{self.name} is online. The guests that are lost were marked as expendable.")
         else:
             click.echo(answer["message"])
+
+
+def _about_the_node(report: views.ReplacementView, request: Json) -> list[views.PlanChoiceView]:
+    """Return the consents that the request lacks, without those to untested parts."""
+    return [consent for consent in open_consents(report, request) if not consent["item"]]
 
 
 def _only_data(unsaved: Sequence[views.GuestFateView]) -> str:

@@ -1,40 +1,18 @@
 """`provd host replace`: brings a dead node back on a new disk or machine."""
 
+from collections.abc import Collection, Iterable, Mapping
+from typing import override
+
 import click
 
 from provd.cli import views
 from provd.cli.client import Client, Json
-from provd.cli.cluster.root_login import retry_login
-from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
-from provd.cli.consents import (
-    all_nodes_option,
-    ask_consents,
-    lower_votes_option,
-    missing_options,
-    old_system_option,
-    to_go_on,
-)
-from provd.cli.errors import Blocked, WrongUse
-from provd.cli.operations import finish
-from provd.cli.output import (
-    age,
-    can_ask,
-    confirm_plan,
-    host_argument,
-    operation_options,
-    output_option,
-    password_file_option,
-    print_json,
-)
+from provd.cli.confirmation import Draft, Flags, plan_options, print_lists
+from provd.cli.consents import all_nodes_option, lower_votes_option, old_system_option
+from provd.cli.errors import WrongUse
+from provd.cli.output import host_argument, password_file_option
 from provd.cli.provisioning.manual_install import ask_manual_login, fingerprint_option, print_sheet
-from provd.cli.provisioning.plan_rows import plan_lines
-from provd.cli.provisioning.restore_preview import (
-    ask_root_password,
-    keep_password_option,
-    rebuild_fields,
-    root_password,
-    untested_option,
-)
+from provd.cli.provisioning.restore_preview import keep_password_option, rebuild_fields, untested_option
 from provd.cli.words import guest_label
 from provd.domain.provisioning.restore import Restore
 
@@ -109,10 +87,8 @@ def _parse_nics(_context: click.Context, _option: click.Parameter, pairs: tuple[
 @keep_password_option
 @untested_option
 @click.option("--force", is_flag=True, help="Start although checks are blocked, if they can be overridden.")
-@verbose_option
 @new_system_password_option
-@operation_options
-@output_option
+@plan_options
 @click.pass_obj
 def replace(
     client: Client,
@@ -120,13 +96,8 @@ def replace(
     host: str,
     onto: str | None,
     fingerprint: str | None,
-    force: bool,
-    dry_run: bool,
-    verbose: bool,
     password: str | None,
-    waits: bool,
-    yes: bool,
-    output: str,
+    flags: Flags,
     **options: object,
 ) -> None:
     """Bring a dead node back on a new disk or machine.
@@ -140,30 +111,42 @@ def replace(
     """
     check_way(onto, fingerprint, for_pxe=any(options[name] for name in ("mac", "serial", "disks")))
     place = f"/api/hosts/{client.host(host)['id']}"
-    path = f"{place}/replace"
-    body = rebuild_fields(options)
-    body |= login_fields(client, host, onto, fingerprint, password)
-    report = check_replacement(client, path, body)
-    if dry_run and output == "json":
-        print_json(report)
-    elif dry_run:
-        if onto is None and not _is_running(report):  # Following the sheet erases its disk.
+    body = rebuild_fields(options) | login_fields(client, host, onto, fingerprint, password)
+    draft = Replacement(client, f"{place}/replace", body, flags, returns=views.ReplacementView)
+    if flags.dry_run and flags.output != "json":
+        if onto is None and not _is_running(draft.plan):  # Following the sheet erases its disk.
+            snapshot = body.get("snapshot")
             print_sheet(
-                client.get(
-                    f"{place}/installer-sheet", snapshot=body.get("snapshot"), returns=views.InstallerSheet
-                )
+                client.get(f"{place}/installer-sheet", snapshot=snapshot, returns=views.InstallerSheet)
             )
             click.secho("\nThe plan, with the checks for a PXE boot:", bold=True)
-        _print_plan(report, body, err=False)
-    elif can_ask(yes) and (answers := ask_consents(report, body) | ask_root_password(report, options)):
-        body |= answers
-        report = check_replacement(client, path, body)
-    show_replacement(report, body, force=force, verbose=verbose, with_plan=not dry_run)
-    if dry_run:
-        click.echo(f"The replacement {lockout(report)}.\n{report['message']}", err=True)
-    else:
-        confirm_replacement(report, body, yes)
-        finish(client, start_replacement(client, path, report, body, force=force), waits, output)
+        print_lists(_plan(draft.plan, body), err=False)
+    draft.has_shown_guests = flags.dry_run
+    draft.run_operation()
+
+
+class Replacement(Draft[views.ReplacementView]):
+    """Also shows the network cards, the disks and what becomes of each guest."""
+
+    has_shown_guests = False
+    explained: Collection[int] = ()
+    """The lost guests whose loss the command has explained already."""
+
+    @override
+    def show(self, more: Mapping[str, Iterable[str]] = frozendict()) -> None:
+        plan = self.plan
+        guests = [
+            guest | {"message": "It is lost."} if guest["vmid"] in self.explained else guest
+            for guest in plan["guests"]
+        ]
+        sections = {} if self.has_shown_guests else _plan(plan | {"guests": guests}, self.request)
+        if self.is_blocked:
+            print_lists(sections, err=True)
+        listed = {guest["vmid"] for guest in guests}
+        if listed and (typos := sorted(set(self.request.get("restore_guests", ())) - listed)):
+            raise WrongUse(f"{plan['hostname']} has no guest {typos[0]}")
+        self.anyway = f"To replace it anyway, use `provd host replace {plan['hostname']} --force`."
+        super().show({**sections, **more})
 
 
 def check_way(onto: str | None, fingerprint: str | None, *, for_pxe: bool) -> None:
@@ -183,92 +166,10 @@ def login_fields(
     return {"onto": ask_manual_login(client, onto, fingerprint, password, host)}
 
 
-def check_replacement(client: Client, path: str, body: Json) -> views.ReplacementView:
-    """Return the dry run of a replacement. At a terminal, a wrong password in `body` is asked again."""
-    return retry_login(
-        body.get("onto", {}), lambda: client.post(path, body, dry_run="true", returns=views.ReplacementView)
-    )
-
-
 def _is_running(report: views.ReplacementView) -> bool:
     """Whether the old system shows signs of life, so that no confirmation allows a replacement."""
     blocks = any((check["name"], check["result"]) == ("old system", "blocked") for check in report["checks"])
     return blocks and not report["needs_word"] and not report.get("last_node")
-
-
-def show_replacement(
-    report: views.ReplacementView, body: Json, *, force: bool, verbose: bool, with_plan: bool
-) -> None:
-    """Print the findings and the summary of a replacement. Raises `Blocked` or `WrongUse`.
-
-    `with_plan` adds its network cards, disks and guests.
-    """
-    is_blocked = report["verdict"] == "blocked" and not (force and report["overridable"])
-    if is_blocked and with_plan:
-        _print_plan(report, body, err=True)
-    listed = {guest["vmid"] for guest in report["guests"]}
-    if listed and (typos := sorted(set(body.get("restore_guests", ())) - listed)):
-        raise WrongUse(f"{report['hostname']} has no guest {typos[0]}")
-    if is_blocked:
-        command = f"`provd host replace {report['hostname']} --force`"
-        advice = f" To replace it anyway, use {command}." if report["overridable"] else ""
-        raise Blocked(
-            report["message"] + (to_go_on(missing_options(report, body)) or advice), report["checks"]
-        )
-    print_findings([report], verbose)
-    plan = _plan(report, body) if with_plan else {}
-    print_summary(
-        {
-            "Replace": [_what_happens(report, body)],
-            "Settings": plan_lines(report["plan"]),
-            **root_password(report),
-            **losses([report]),
-            **plan,
-        }
-    )
-
-
-def confirm_replacement(report: views.ReplacementView, body: Json, yes: bool) -> None:
-    """Ask whether the replacement may lock the old system out, and erase or take over the new one."""
-    erased = ", ".join(body.get("disks", ())) or "a blank disk, or one that you select later"
-    target = f"takes over the system at {body['onto']['address']}" if "onto" in body else f"erases {erased}"
-    effects = f"This {lockout(report)}, and {target}."
-    confirm_plan(effects, yes)
-
-
-def lockout(report: views.ReplacementView) -> str:
-    """Return what a replacement does to the old system, as a clause without a subject."""
-    if report.get("standalone"):
-        return f"gives the name and address of {report['hostname']} to a new system"
-    effect = "makes {} the only node of" if report.get("last_node") else "locks the old {} out of"
-    return f"{effect.format(report['hostname'])} its cluster"
-
-
-def start_replacement(
-    client: Client, path: str, report: views.ReplacementView, body: Json, *, force: bool
-) -> views.OperationView:
-    """Start a replacement as it was shown."""
-    shown: Json = {
-        "snapshot": report["snapshot"],
-        "force": [check["name"] for check in report["checks"] if check["overridable"]] if force else [],
-    }
-    if "newer_replicas" in report:
-        shown["newer_replicas"] = body.get("newer_replicas", report["newer_replicas"])
-    if report["cards"]:
-        shown["cards"] = {card["name"]: card["mac"] for card in report["cards"] if card["mac"]}
-    return client.post(path, body | shown, returns=views.OperationView)
-
-
-def _what_happens(report: views.ReplacementView, body: Json) -> str:
-    """Return one sentence on how the node is replaced, and which configuration backup it gets."""
-    name = report["hostname"]
-    onto = body.get("onto")
-    what = f"The system at {onto['address']} becomes {name}" if onto else f"{name} is installed again"
-    if report["snapshot"] is None:
-        return f"{what}, without a configuration backup."
-    at = report.get("snapshot_current_at", report["snapshot_at"])
-    saved = f"configuration backup {report['snapshot']}, which was current {age(at)}"
-    return f"{what}, with {saved}."
 
 
 def _plan(report: views.ReplacementView, body: Json) -> dict[str, list[str]]:
@@ -302,10 +203,3 @@ def _restore_hint(guest: views.GuestFateView, body: Json) -> str:
     if not is_possible:
         return f" --restore-guest {guest['vmid']} does not restore it, so leave that out."
     return " provd restores it." if guest["backup"] else " provd restores it if it needs and has a backup."
-
-
-def _print_plan(report: views.ReplacementView, body: Json, *, err: bool) -> None:
-    for title, lines in _plan(report, body).items():
-        if lines:
-            click.secho(f"{title}:", bold=True, err=err)
-            click.echo("\n".join(f"  {line}" for line in lines), err=err)

@@ -9,13 +9,7 @@ import click
 from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.confirmation import print_findings, verbose_option
-from provd.cli.consents import (
-    CONSENTS,
-    lower_votes_option,
-    missing_options,
-    old_system_option,
-    to_go_on,
-)
+from provd.cli.consents import lower_votes_option, missing_options, old_system_option, to_go_on
 from provd.cli.errors import Blocked, Failed, Unfinished, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
@@ -185,7 +179,7 @@ def plan_rescue(client: Client, path: str, body: Json, *, asks: bool) -> tuple[v
 
 def assumed_in(plan: views.RescueView, body: Json) -> Json:
     """Return the request fields of the confirmations that a plan has, although `body` lacks them."""
-    fields = (consent.field for consent in CONSENTS)
+    fields = ("old_system_is_off", "lower_expected_votes")
     return {field: True for field in fields if plan["confirmation"].get(field) and not body.get(field)}
 
 
@@ -226,7 +220,7 @@ def require_possible(plan: views.RescueView, body: Json, verbose: bool) -> None:
     """Print the findings and the conclusion of a rescue plan, or raise `Blocked`."""
     if plan["verdict"] == "blocked":
         raise Blocked(plan["message"] + to_go_on(missing_options(plan, body)), plan["checks"])
-    print_findings([plan], verbose)
+    print_findings(plan, verbose)
     click.echo(plan["message"], err=True)
 
 

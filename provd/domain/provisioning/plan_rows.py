@@ -30,3 +30,11 @@ def plan_rows(plan: InstallPlan) -> Sequence[PlanRowView]:
         for name, label, value in values
         if value
     ]
+
+
+def plan_lines(rows: Sequence[PlanRowView]) -> list[str]:
+    """Return a line for each source, with the values that come from it."""
+    by_source: dict[str, list[str]] = {}
+    for row in rows:
+        by_source.setdefault(row["source"], []).append(f"{row['label'].lower()} {row['value']}")
+    return [f"{source}: {'; '.join(values)}" for source, values in by_source.items()]

@@ -101,6 +101,11 @@ def shown(names: Iterable[str]) -> str:
     return ", ".join(map(one_line, every[:MOST_SHOWN])) + more
 
 
+def without_size(text: str) -> str:
+    """Return a name or a heading of the preview without the size at its end."""
+    return re.sub(r" \([\d.]+ (?:bytes?|\w?i?B)\)$", "", text)
+
+
 def forecast(plan: RestorePlan, release: str, installer_arguments: Sequence[str] = ()) -> RestorePreview:
     """Build the preview of what a rebuild with this plan restores, changes, archives and loses.
 

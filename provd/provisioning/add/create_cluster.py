@@ -14,14 +14,14 @@ from provd.domain.errors import Conflict, Invalid, ProvdError
 from provd.domain.hosts import HostId
 from provd.domain.operations import Operation
 from provd.domain.provisioning.products import Product
+from provd.domain.text.printable import AnyText
 from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.losses import with_rebuild_losses
 from provd.provisioning.preflight.run import PreflightReport, run_checks
 from provd.provisioning.rebuild.start import RebuildRequest, RebuildStarter, check_selection
 from provd.proxmox.access import ClusterAccess
 from provd.store import operations
-from provd.store.cluster import (
-    created_cluster,
-)
+from provd.store.cluster import created_cluster
 from provd.store.host_changes import AppState, Change
 
 WRITE_SECONDS = 20
@@ -37,6 +37,8 @@ class ClusterRequest:
     """As for a rebuild."""
     subscription: bool = False
     """Keep the enterprise repository. Otherwise new nodes get no-subscription. A profile takes precedence."""
+    shown_losses: tuple[AnyText, ...] | None = None
+    """From `as_shown` of a dry run. With it, a start that would lose more gets status 409."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -74,7 +76,7 @@ class ClusterCreator:
         all_facts = [
             await collect(host_id, new_cluster=request.name, disks=disks) for host_id in request.hosts
         ]
-        return [(run_checks(facts), facts) for facts in all_facts]
+        return [(with_rebuild_losses(run_checks(facts), facts), facts) for facts in all_facts]
 
     async def start(
         self, request: ClusterRequest, by: str, disks: tuple[str, ...] = ()
@@ -85,6 +87,7 @@ class ClusterCreator:
         refused, the plan is deleted. If a later one is refused, that is only logged.
         """
         for report, _ in await self.check(request, disks):
+            report.raise_if_grown(request.shown_losses)
             report.raise_if_blocked()
         first = request.hosts[0]
         rebuild = RebuildRequest(test_minutes=request.test_minutes, disks=disks)

@@ -1,7 +1,7 @@
 """Checks whether a host can be rebuilt, before anything is erased. A pure function of the `RebuildFacts`."""
 
 import json
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from datetime import datetime
 
 from attrs import Factory, evolve, frozen
@@ -204,6 +204,10 @@ class PreflightReport:
     update_preview: UpdatePreview = Factory(UpdatePreview)
     """What an update or a reboot would do."""
     missing: MissingOptions = MissingOptions()
+    interrupted: tuple[Guest, ...] = ()
+    """The guests that restart, or are off for a while."""
+    erased: tuple[str, ...] = ()
+    """The disks and the data that are gone afterwards."""
 
     @property
     def verdict(self) -> Result:
@@ -246,6 +250,21 @@ class PreflightReport:
     def overridable(self) -> bool:
         """Whether checks block, and all of them can be overridden."""
         return bool(self.blockers) and not self.final_blockers
+
+    @property
+    def losses(self) -> list[str]:
+        """Return a line for each thing that the operation erases, discards or interrupts."""
+        return [
+            *(f"{self.hostname} loses: {what}" for what in self.erased),
+            *(f"{self.hostname} discards {guest.label}" for guest in self.discarded),
+            *(f"{self.hostname} interrupts {guest.label}" for guest in self.interrupted),
+        ]
+
+    def raise_if_grown(self, shown_losses: Collection[str] | None) -> None:
+        """Raise `OutdatedPlan` for a loss that a dry run has not shown. None: the request names no plan."""
+        if shown_losses is not None and (new := sorted(set(self.losses).difference(shown_losses))):
+            message = f"The plan has changed, and nothing has started. New: {listed(new, 10)}. Check again."
+            raise OutdatedPlan(message, self.blockers)
 
     def raise_unless_named(self, forced: Sequence[str]) -> None:
         """Raise `BlockedByChecks` unless `forced` names every blocking check.
@@ -306,6 +325,10 @@ class BlockedByChecks(Conflict):
             yield f"To override {how} send `{self.override}`."
             if guests := dict.fromkeys(guest.label for check in checks for guest in check.guests):
                 yield f"That discards {listed(list(guests), 20)}."
+
+
+class OutdatedPlan(BlockedByChecks):
+    """Nothing was started, because it would lose more than its dry run has shown."""
 
 
 def run_checks(facts: RebuildFacts) -> PreflightReport:

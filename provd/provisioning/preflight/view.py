@@ -1,6 +1,6 @@
 """The result of a preflight, for the API and the command line."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Annotated, TypedDict
 
@@ -10,31 +10,42 @@ from provd.cluster.drain.placement import MigrationMode
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.final_backup.plan import BackupPlan
 from provd.cluster.ok_to_stop.guests import immovable
-from provd.domain.checks import Check, CheckView, Result, check_view
+from provd.domain.checks import Result
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
-from provd.domain.failures import NoPlan
 from provd.domain.hosts import HostId
-from provd.domain.provisioning.plan_rows import PlanRowView
+from provd.domain.provisioning.plan_rows import PlanRowView, plan_lines
 from provd.domain.provisioning.restore import Restore, describe_root_password
+from provd.domain.text.channels import use_option
 from provd.host_os.restore.preview import PreviewItem, RestorePreview
 from provd.provisioning.preflight.checks.data.restore import rebuild_forecast
 from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.losses import configured_disks, erased_disks
+from provd.provisioning.preflight.plan import (
+    OperationPlanView,
+    PlanChoiceView,
+    Sections,
+    check_views,
+    choice,
+    interruptions,
+    pinned_losses,
+    plan_view,
+    restore_details,
+    restore_losses,
+    untested_consents,
+    untested_parts,
+)
 from provd.provisioning.preflight.plan_rows import rebuild_rows
 from provd.provisioning.preflight.run import PreflightReport
 from provd.store.database import timestamp
 
-
-class PreflightCheckView(CheckView):
-    overridable: bool
-    """A rebuild can be started anyway, with the host's name in `force`."""
-    note: bool
-    """A warning that only informs: there is nothing to do about it."""
-    routine: bool
-    """A note that only repeats what you have asked for."""
-    href: str
-    """The page of the dashboard that resolves it; empty if there is none."""
+RESTORES = {
+    "everything": "Everything: also added packages, users and files",
+    "essentials": "Essentials: what the cluster and the guests need",
+    "clean": "Clean: nothing of the old system",
+}
+_KEEP_PASSWORD = use_option("--keep-root-password", '"keep_root_password": true', "Keep the root password")
 
 
 class ForecastItemView(TypedDict):
@@ -73,19 +84,12 @@ class RootPasswordView(TypedDict):
     is_kept: bool
 
 
-class PreflightView(TypedDict):
+class PreflightView(OperationPlanView):
     host_id: HostId
     hostname: str
     at: Annotated[str, datetime]
-    verdict: Result
-    """`blocked`, `warning` or `ok`."""
-    message: str
-    overridable: bool
-    """All blocked checks can be overridden."""
     missing_options: Sequence[str]
     """The fields that the request has to set to true, so that no guest is lost."""
-    still_blocked: Sequence[str]
-    """The checks that block even with those, and with `untested` accepted."""
     erases: Sequence[str]
     """The disks that a rebuild erases, as the configuration names them."""
     disks: Sequence[str]
@@ -130,14 +134,10 @@ class PreflightView(TypedDict):
     """What becomes of the old system, if there is one."""
     plan: Sequence[PlanRowView]
     """The values of the installation, each with its source."""
-    steps: Sequence[str]
-    """What the operation would do, in order. Empty in a check of several hosts."""
-    checks: Sequence[PreflightCheckView]
 
 
 def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[str] = ()) -> PreflightView:
     """Build the API's view of a preflight: its verdict and checks, and the affected disks and guests."""
-    erases = [] if isinstance(facts.plan, NoPlan) else list(facts.plan.disks)
     selection = facts.disk_selection
     guests = plan_guests(facts.stop_request, facts)
     backups = BackupPlan.of(facts.stop_request, facts)
@@ -148,18 +148,55 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
     ]
     restarting = [move.guest for move in guests.moves if move.way is MigrationMode.RESTARTS]
     backed_up = guests.via_backup or immovable(facts.stop_request, facts)
+    serials = serials if all(serials) else []
+    storage = backups.decided().storage if backups else ""
+    forecast = with_discarded(rebuild_forecast(facts), report)
+    password = root_password_view(facts)
+    rows = rebuild_rows(facts)
+    disks = erased_disks(facts)
+    migrating = _labels(move.guest for move in guests.moves) if facts.choices.drain else ""
+    way_back = (check for check in report.checks if (check.name, check.result) == ("way back", Result.OK))
+    pinned = {"disks": serials, "backup_storage": storage}
+    plan = plan_view(
+        check_views(report.checks),
+        report.message,
+        choices=[
+            *(_node_choices(report, facts, password) if facts.cluster_node is not None else ()),
+            *_guest_choices(report, facts, restarting, backed_up),
+            *untested_consents(report.checks),
+        ],
+        still_blocked=(check.name for check in report.missing.remaining),
+        override={
+            "force": facts.host.hostname,
+            "force_only": [check.name for check in report.blockers],
+            "give_up": [guest.vmid for guest in report.discarded],
+        },
+        changes={
+            "Install" if facts.is_first_installation else "Rebuild": [_what_happens(report.hostname, facts)],
+            "Settings": plan_lines(rows),
+            "Way back": [f"{check.message} {check.advice}".strip() for check in way_back],
+            **password_section(password),
+        },
+        losses={
+            "Migrated": [migrating] if migrating else [],
+            **interruptions(report),
+            **restore_losses(forecast),
+        },
+        details=restore_details(forecast),
+        steps=steps,
+        effect=f"This erases {', '.join(disks) or 'the disk'} of {report.hostname}"
+        f"{discarded_clause(report, facts)}.",
+        as_shown={field: value for field, value in pinned.items() if value} | pinned_losses(report),
+    )
     return {
+        **plan,
         "host_id": report.host_id,
         "hostname": report.hostname,
         "at": timestamp(report.at),
-        "verdict": report.verdict,
-        "message": report.message,
-        "overridable": report.overridable,
         "missing_options": report.missing.names,
-        "still_blocked": [check.name for check in report.missing.remaining],
-        "erases": erases,
-        "disks": [disk.detailed for disk in selection.chosen] or erases,
-        "serials": serials if all(serials) else [],
+        "erases": configured_disks(facts),
+        "disks": disks,
+        "serials": serials,
         "member": facts.cluster_node is not None,
         "first_installation": facts.is_first_installation,
         "only_node": facts.is_only_node,
@@ -174,21 +211,65 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
             for guest in (*facts.guests, *restarting, *guests.restarted, *backed_up)
         },
         "back_up_guests": facts.choices.final_backup_plan is not None,
-        "backup_storage": backups.decided().storage if backups else "",
+        "backup_storage": storage,
         "backup_storages": list(backups.choices) if backups else [],
         "can_move_guests": evolve(facts, choices=evolve(facts.choices, drain=True)).drains,
         "drain": facts.choices.drain,
         "can_drain": facts.credentials.ssh_key and facts.cluster_node is not None,
         "restart_guests": facts.choices.restart_guests,
-        "plan": rebuild_rows(facts),
-        "steps": steps,
+        "plan": rows,
         "restore": facts.restoration.restore,
-        "root_password": root_password_view(facts),
+        "root_password": password,
         "untested": untested_parts(report.checks),
         "accept_untested": facts.choices.accept_untested,
-        "forecast": forecast_view(forecast, report) if (forecast := rebuild_forecast(facts)) else None,
-        "checks": [preflight_check_view(check) for check in report.checks],
+        "forecast": forecast_view(forecast),
     }
+
+
+def _what_happens(name: str, facts: RebuildFacts) -> str:
+    """Return a sentence on what a rebuild does to a host: as the only node, a node, or outside a cluster."""
+    if facts.is_only_node:
+        return f"{name} is saved, installed, and gets the configuration of its cluster back."
+    if facts.cluster_node is None:
+        return f"{name} boots from the network, and is installed."
+    return f"{name} boots the installer, leaves the cluster, is installed, and joins it again."
+
+
+def _node_choices(
+    report: PreflightReport, facts: RebuildFacts, password: RootPasswordView
+) -> Iterator[PlanChoiceView]:
+    """Yield the choices about a node: whether its guests migrate if that is off, and what it gets back."""
+    if "drain" in report.missing.names:
+        question = f"Migrate its guests, and bring them back: {_labels(facts.guests)}?"
+        yield choice("drain", question, value=None, default=True, check="guests")
+    restore = facts.restoration.restore
+    yield choice("restore", "What does it get back?", value=restore, default=restore, options=RESTORES)
+    yield from password_choices(report.hostname, password)
+
+
+def _guest_choices(
+    report: PreflightReport, facts: RebuildFacts, restarting: Sequence[Guest], backed_up: Sequence[Guest]
+) -> Iterator[PlanChoiceView]:
+    """Yield the consents to the restarts and backups that the guests need."""
+    needed = dict.fromkeys(report.missing.names, "guests")
+    if not facts.choices.restart_guests and (restarting or "restart_guests" in needed):
+        question = f"These guests cannot migrate live: {_labels(restarting)}. May they restart?"
+        check = needed.get("restart_guests", "")
+        yield choice(
+            "restart_guests", question if restarting else "", default=True, check=check, follows=True
+        )
+    has_reason = bool(backed_up) or facts.is_only_node
+    if facts.choices.final_backup_plan is None and (has_reason or "back_up_guests" in needed):
+        named = _labels(backed_up) or "none needs one"
+        question = f"Guests that cannot migrate go through a backup, and are off meanwhile: {named}. Do that?"
+        check = needed.get("back_up_guests", "")
+        yield choice(
+            "back_up_guests",
+            question if has_reason else "",
+            default=facts.is_only_node,
+            check=check,
+            follows=True,
+        )
 
 
 def root_password_view(facts: RebuildFacts) -> RootPasswordView:
@@ -208,9 +289,21 @@ def root_password_view(facts: RebuildFacts) -> RootPasswordView:
     }
 
 
-def untested_parts(checks: Sequence[Check]) -> Sequence[Untested]:
-    """Return the untested parts of a rebuild whose checks need the operator's consent."""
-    return [Untested(check.name) for check in checks if check.needs_consent]
+def password_section(password: RootPasswordView) -> Sections:
+    """Return the section of a plan that says which password root gets."""
+    offer = (
+        f" To keep the old one, {_KEEP_PASSWORD}." if password["can_keep"] and not password["is_kept"] else ""
+    )
+    return {"Password": [password["message"] + offer]}
+
+
+def password_choices(name: str, password: RootPasswordView) -> Iterator[PlanChoiceView]:
+    """Yield the choice whether root keeps its password, if it can."""
+    if password["can_keep"]:
+        is_kept = password["is_kept"]
+        yield choice(
+            "keep_root_password", f"Keep the root password of {name}?", value=is_kept, default=is_kept
+        )
 
 
 def discarded_guests_view(report: PreflightReport) -> Sequence[GivenUpView]:
@@ -226,19 +319,30 @@ def discarded_guests_view(report: PreflightReport) -> Sequence[GivenUpView]:
     ]
 
 
-def preflight_check_view(check: Check) -> PreflightCheckView:
-    """Build the API's view of a check, with whether it can be overridden or is only a note."""
-    return {
-        **check_view(check),
-        "overridable": check.blocks and not check.final,
-        "note": check.is_note,
-        "routine": check.is_note and check.routine,
-        "href": check.href,
-    }
+def discarded_clause(report: PreflightReport, facts: RebuildFacts) -> str:
+    """Return the end of a sentence that names the guests that an override discards, or an empty text."""
+    if named := ", ".join(guest["text"] for guest in discarded_guests_view(report)):
+        return f", and discards the guests {named}"
+    if any(check.name == "guests" and not check.final for check in report.blockers):
+        return f", and discards its guests {_labels(facts.guests)}".rstrip()
+    return ""
 
 
-def forecast_view(forecast: RestorePreview, report: PreflightReport) -> ForecastView:
-    """Build the API's view of what a rebuild restores, changes, archives and loses, with discarded guests."""
+def _labels(guests: Iterable[Guest]) -> str:
+    return ", ".join(guest.label for guest in guests)
+
+
+def with_discarded(preview: RestorePreview | None, report: PreflightReport) -> RestorePreview | None:
+    """Return the preview with the guests that an override discards among its losses."""
+    names = tuple(guest["text"] for guest in discarded_guests_view(report))
+    if preview is None or not names:
+        return preview
+    guests = PreviewItem("guests that an override discards", names, breaks=True)
+    return evolve(preview, lost=[guests, *preview.lost])
+
+
+def forecast_view(forecast: RestorePreview | None) -> ForecastView | None:
+    """Build the API's view of what a rebuild restores, changes, archives and loses."""
 
     def views(items: Sequence[PreviewItem]) -> Sequence[ForecastItemView]:
         """Convert items of the forecast to their views for the API."""
@@ -254,11 +358,11 @@ def forecast_view(forecast: RestorePreview, report: PreflightReport) -> Forecast
             for item in items
         ]
 
-    names = tuple(guest["text"] for guest in discarded_guests_view(report))
-    guests = [PreviewItem("guests that an override discards", names, breaks=True)] if names else []
+    if forecast is None:
+        return None
     return {
         "comes_back": views(forecast.comes_back),
         "changes": views([*forecast.changes, *forecast.saved]),
         "archived": views(forecast.archived),
-        "lost": views([*guests, *forecast.lost]),
+        "lost": views(forecast.lost),
     }

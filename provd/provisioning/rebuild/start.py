@@ -14,14 +14,9 @@ from provd.domain.disks.names import parse_disk
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import HostId
-from provd.domain.operations import (
-    LONGEST_TEST_MINUTES,
-    Guests,
-    Kind,
-    Operation,
-    Safeguards,
-)
+from provd.domain.operations import LONGEST_TEST_MINUTES, Guests, Kind, Operation, Safeguards
 from provd.domain.provisioning.restore import Restore
+from provd.domain.text.printable import AnyText
 from provd.domain.text.secrets import Secret
 from provd.domain.updates.rollout import NodeOptions, Rollout
 from provd.operations.runner import Operations
@@ -35,6 +30,7 @@ from provd.provisioning.preflight.checks.leaving.ceph import runs_ceph
 from provd.provisioning.preflight.checks.networking.network import kept_address
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.losses import with_rebuild_losses
 from provd.provisioning.preflight.run import PreflightReport, run_checks
 from provd.provisioning.preflight.slow_nodes import with_timeouts
 from provd.provisioning.rebuild.missing_options import with_missing_options
@@ -83,6 +79,8 @@ class RebuildRequest:
     unless provd has installed it."""
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that a dry run lists in `untested`."""
+    shown_losses: tuple[AnyText, ...] | None = None
+    """From `as_shown` of a dry run. With it, a start that would lose more gets status 409."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -145,7 +143,7 @@ class RebuildStarter:
             vouches_for_machine=request.trust_first_machine,
         )
         facts = evolve(facts, choices=choices)
-        return run_checks(facts), facts
+        return with_rebuild_losses(run_checks(facts), facts), facts
 
     def require_test(self, host_id: HostId) -> None:
         """Raise `Conflict` unless the host can test its hardware before the installation."""
@@ -170,6 +168,7 @@ class RebuildStarter:
                 "cluster_password",
             )
         report, facts = await self._run_checks(host_id, request)
+        report.raise_if_grown(request.shown_losses)
         if in_rollout:
             await self._require_same_system(facts)
         elif request.force is None:

@@ -7,9 +7,11 @@ from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation
 from provd.domain.provisioning.restore import Restore
+from provd.domain.text.printable import AnyText
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.losses import lost_files, with_interrupted_guests
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.rebuild.start import RebuildRequest, options_of
 from provd.recovery.move.checks import LEFT_BEHIND, run_move_checks
@@ -28,6 +30,8 @@ class MoveRequest:
     """The storage for these backups. Default: provd chooses one."""
     leave_behind: bool = False
     """Go on although files, keys or backups will only be on the old disk. It discards no guest."""
+    shown_losses: tuple[AnyText, ...] | None = None
+    """From `as_shown` of a dry run. With it, a start that would lose more gets status 409."""
 
 
 @frozen(eq=False)
@@ -59,7 +63,8 @@ class MoveStarter:
             is_half_restored=self.store.read(lambda db: config_backup.pinned(db, host_id)) is not None,
             leave_behind=request.leave_behind,
         )
-        return report, facts
+        left_behind = tuple(lost_files(facts.restoration.forecast))
+        return evolve(with_interrupted_guests(report, facts), erased=left_behind), facts
 
     async def start(self, host_id: HostId, request: MoveRequest, by: str) -> Operation:
         """Run the checks, and start the operation that prepares the move.
@@ -67,6 +72,7 @@ class MoveStarter:
         Raises `BlockedByChecks`, and `Conflict` if the host is busy.
         """
         report, facts = await self.check(host_id, request)
+        report.raise_if_grown(request.shown_losses)
         report.raise_if_blocked()
         options = options_of(RebuildRequest(), report, facts)
         if request.leave_behind:

@@ -27,6 +27,7 @@ from provd.domain.hosts import Host, Mac
 from provd.domain.provisioning.restore import Restore
 from provd.domain.recovery.failback import RescuedGuest
 from provd.domain.recovery.move import Move
+from provd.domain.text.printable import AnyText
 from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.provisioning.manual_install.target import ManualLogin
@@ -75,6 +76,8 @@ class ReplaceRequest:
     force: tuple[str, ...] = ()
     """The names of blocked checks to override."""
     cluster_password: Secret | None = None
+    shown_losses: tuple[AnyText, ...] | None = None
+    """From `as_shown` of a dry run. With it, a start that would lose more gets status 409."""
 
 
 @frozen(kw_only=True)

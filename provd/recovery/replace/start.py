@@ -19,6 +19,7 @@ from provd.host_os.config_backup.browse.diff_versions import ROOT_KEY, machine_o
 from provd.operations.runner import Operations
 from provd.provisioning.manual_install.log_in import with_temporary_key
 from provd.provisioning.preflight.checks.joining.storage import adds_storage
+from provd.provisioning.preflight.losses import lost_files
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.preflight.slow_nodes import with_timeouts
 from provd.proxmox.credentials.passwords import ClusterPasswords
@@ -47,7 +48,16 @@ class ReplaceStarter:
         with self.reader.preflight.planning(host_id) as timeouts:
             facts = await self.reader.collect(host_id, request)
         report = run_replacement_checks(facts)
-        return evolve(report, checks=with_timeouts(report.checks, report.hostname, timeouts)), facts
+        prediction = facts.prediction
+        lost = (found.guest.label for found in prediction.recoveries if prediction.is_lost(found))
+        volumes = (
+            f"{key} of {found.guest.label}"
+            for found in prediction.recoveries
+            for key in prediction.only_on_old_system(found)
+        )
+        erased = (*lost, *volumes, *lost_files(facts.newcomer.restoration.forecast))
+        checks = with_timeouts(report.checks, report.hostname, timeouts)
+        return evolve(report, checks=checks, erased=erased), facts
 
     async def start(self, host_id: HostId, request: ReplaceRequest, by: str) -> Operation:
         """Run the checks, and start the replacement unless one blocks that the request does not override.
@@ -55,6 +65,7 @@ class ReplaceStarter:
         Raises `BlockedByChecks`, `Invalid` and `Conflict`.
         """
         report, facts = await self.check(host_id, request)
+        report.raise_if_grown(request.shown_losses)
         report.raise_unless_named(request.force)
         if facts.candidate is not None and facts.old_nics and request.cards is None:
             proposal = ", ".join(f"{name}={mac}" for name, mac in facts.cards.items())

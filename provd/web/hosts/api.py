@@ -14,8 +14,9 @@ from provd.domain.operations import Kind, Operation
 from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.provisioning.hosts.server_type import is_placeholder
-from provd.provisioning.preflight.run import BlockedByChecks
-from provd.provisioning.preflight.view import PreflightView, preflight_check_view, report_view
+from provd.provisioning.preflight.plan import check_views
+from provd.provisioning.preflight.run import BlockedByChecks, OutdatedPlan
+from provd.provisioning.preflight.view import PreflightView, report_view
 from provd.provisioning.rebuild.start import RebuildRequest, options_of
 from provd.status.waits import delay_of
 from provd.store import hosts, operations
@@ -37,12 +38,7 @@ from provd.web.hosts.host_views import (
 from provd.web.hosts.machine_questions import MachineView, undecided_machines
 from provd.web.http.endpoints import ROWS, Accepted, Created, IfMatch, Limit, endpoint
 from provd.web.http.errors import problem, request_channel
-from provd.web.http.request_bodies import (
-    MachineRequest,
-    OptionsRequest,
-    PasswordRequest,
-    ProtectionRequest,
-)
+from provd.web.http.request_bodies import MachineRequest, OptionsRequest, PasswordRequest, ProtectionRequest
 from provd.web.json_views import (
     HostView,
     OperationView,
@@ -297,8 +293,9 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.app_errorhandler(BlockedByChecks)
     async def blocked(error: BlockedByChecks) -> Response:
         """Respond with status 409 and the blocking checks."""
-        checks = [preflight_check_view(check) for check in error.checks]
-        return problem(409, "Blocked by checks", error.with_advice(request_channel()), checks=checks)
+        detail = error.with_advice(request_channel())
+        outdated = {"outdated": True} if isinstance(error, OutdatedPlan) else {}
+        return problem(409, "Blocked by checks", detail, checks=check_views(error.checks), **outdated)
 
     @api.get("/sightings")
     @endpoint

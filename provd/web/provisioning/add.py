@@ -11,12 +11,18 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.errors import NotFound
 from provd.domain.hosts import Host, HostId, Mac, OperationId, StaticAddress
 from provd.domain.operations import Operation, Outcome
-from provd.domain.provisioning.plan_rows import PlanRowView, plan_rows
+from provd.domain.provisioning.plan_rows import PlanRowView, plan_lines, plan_rows
 from provd.domain.provisioning.root_system import RootSystem, choices
 from provd.parts import Parts
-from provd.provisioning.add.start import InstallRequest
+from provd.provisioning.add.start import InstallCheck, InstallRequest
 from provd.provisioning.hosts.host_check import host_version
-from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view, untested_parts
+from provd.provisioning.preflight.plan import (
+    OperationPlanView,
+    check_views,
+    plan_view,
+    untested_consents,
+    untested_parts,
+)
 from provd.store import activity
 from provd.store.baremetal import inspections
 from provd.web.hosts.hardware import GpuView, gpu_views
@@ -63,15 +69,15 @@ class NetworkProposalView(TypedDict):
     message: str
 
 
-class InstallCheckView(TypedDict):
+class InstallCheckView(OperationPlanView):
+    """`checks` has only those that are not OK. `subnet` is about an address in another network."""
+
     system: RootSystemView | None
     """None: a check says what is wrong with the request."""
     plan: Sequence[PlanRowView]
     """The values of the installation, each with its source."""
     pool_disks: Sequence[str]
     """The blank disks of new data pools that the profile does not name. To confirm them, send them back."""
-    checks: Sequence[PreflightCheckView]
-    """Those that are not OK. `subnet` is about an address outside the network of the inspection."""
     untested: Sequence[Untested]
     """The parts that need your consent, in `accept_untested` of the request."""
     network: NetworkProposalView | None
@@ -147,16 +153,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     ) -> Accepted[OperationView] | InstallCheckView:
         """Confirm the inspected machine, erase the selected disks, and install it."""
         if dry_run:
-            checked = await parts.provisioning.machine_adder.check(host_id, body)
-            network = checked.network
-            return {
-                "system": _system_view(RootSystem.of(checked.plan)) if checked.plan is not None else None,
-                "plan": [*plan_rows(checked.plan), *checked.profile] if checked.plan is not None else [],
-                "pool_disks": checked.pool_disks,
-                "checks": [preflight_check_view(check) for check in checked.checks],
-                "untested": untested_parts(checked.checks),
-                "network": {"like": network.node, "message": network.message} if network else None,
-            }
+            return _plan(body, await parts.provisioning.machine_adder.check(host_id, body))
         return accepted(await parts.provisioning.machine_adder.install(host_id, body, g.actor, if_match))
 
     @routes.get("/hosts/<id:host_id>/add")
@@ -183,6 +180,30 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         )
 
     return routes
+
+
+def _plan(request: InstallRequest, checked: InstallCheck) -> InstallCheckView:
+    """Return the plan of the installation of an inspected machine."""
+    rows = [*plan_rows(checked.plan), *checked.profile] if checked.plan is not None else []
+    name = request.hostname
+    is_blocked = any(check.blocks for check in checked.checks)
+    plan = plan_view(
+        check_views(checked.checks),
+        f"Blocked: {name} cannot be installed like this." if is_blocked else f"{name} can be installed.",
+        choices=untested_consents(checked.checks),
+        override={"force": name.lower()},
+        changes={"Settings": plan_lines(rows)},
+        as_shown={"pool_disks": checked.pool_disks},
+    )
+    network = checked.network
+    return {
+        **plan,
+        "system": _system_view(RootSystem.of(checked.plan)) if checked.plan is not None else None,
+        "plan": rows,
+        "pool_disks": checked.pool_disks,
+        "untested": untested_parts(checked.checks),
+        "network": {"like": network.node, "message": network.message} if network else None,
+    }
 
 
 def _can_create_cluster(parts: Parts, host: Host) -> bool:

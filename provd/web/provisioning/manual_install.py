@@ -7,7 +7,6 @@ from attrs import frozen
 from quart import Blueprint, Response, g
 
 from provd.cluster.connect.address import read_fingerprint, resolve
-from provd.domain.checks import Result
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostId
@@ -16,8 +15,14 @@ from provd.provisioning.manual_install.sheet import collect
 from provd.provisioning.manual_install.sheet.sheet import READ_FINGERPRINT, InstallerSheet, installer_sheet
 from provd.provisioning.manual_install.start import AddRequest
 from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.plan import (
+    OperationPlanView,
+    check_views,
+    plan_view,
+    untested_consents,
+    untested_parts,
+)
 from provd.provisioning.preflight.run import PreflightReport
-from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view, untested_parts
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, operation_view
 from provd.web.rendering import Pages, fragment, wants_fragment
@@ -37,14 +42,9 @@ class SystemFingerprintView(TypedDict):
     """How to compare it."""
 
 
-class JoinView(TypedDict):
+class JoinView(OperationPlanView):
     hostname: str
     plan: str
-    verdict: Result
-    message: str
-    overridable: bool
-    """All blocked checks can be named in `force`."""
-    checks: Sequence[PreflightCheckView]
     untested: Sequence[Untested]
 
 
@@ -52,16 +52,15 @@ def join_view(request: AddRequest, report: PreflightReport, facts: RebuildFacts)
     """Return the plan and the preflight checks for joining a manually installed system to the cluster."""
     address = facts.host.options.address
     node = facts.name + (f", with the address {address.cidr}" if address is not None else "")
-    return {
-        "hostname": facts.name,
-        "plan": f"The system at {request.manual_install.address} joins the "
-        f"cluster as {node}. No disk is erased.",
-        "verdict": report.verdict,
-        "message": report.message,
-        "overridable": report.overridable,
-        "checks": [preflight_check_view(check) for check in report.checks],
-        "untested": untested_parts(report.checks),
-    }
+    effect = f"The system at {request.manual_install.address} joins the cluster as {node}. No disk is erased."
+    plan = plan_view(
+        check_views(report.checks),
+        report.message,
+        choices=untested_consents(report.checks),
+        override={"force": [check.name for check in report.blockers]},
+        effect=effect,
+    )
+    return {**plan, "hostname": facts.name, "plan": effect, "untested": untested_parts(report.checks)}
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:

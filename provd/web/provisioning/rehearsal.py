@@ -5,10 +5,17 @@ from typing import Annotated, TypedDict
 
 from quart import Blueprint, Response, g
 
-from provd.domain.checks import CheckView, Result, checks_view
+from provd.domain.checks import most_urgent_first
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.text.wording import listed
 from provd.parts import Parts
+from provd.provisioning.preflight.plan import (
+    OperationPlanView,
+    check_views,
+    guest_consents,
+    pinned_losses,
+    plan_view,
+)
 from provd.provisioning.preflight.run import PreflightReport
 from provd.rehearsal.start import RehearsalRequest
 from provd.store.baremetal import rehearsals
@@ -17,13 +24,9 @@ from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 from provd.web.rendering import fragment, wants_fragment
 
 
-class RehearsalCheckView(TypedDict):
+class RehearsalCheckView(OperationPlanView):
     host_id: HostId
     hostname: str
-    verdict: Result
-    """`blocked`, `warning` or `ok`."""
-    message: str
-    checks: Sequence[CheckView]
     summary: str
     """For people: what happens, and which guests are interrupted."""
 
@@ -66,14 +69,17 @@ def _check_view(report: PreflightReport) -> RehearsalCheckView:
             sentences.append(
                 f"These guests {effect}: {listed([guest.label for guest in guests], len(guests))}."
             )
-    return {
-        "host_id": report.host_id,
-        "hostname": report.hostname,
-        "verdict": report.verdict,
-        "message": report.message,
-        "checks": checks_view(report.checks),
-        "summary": " ".join(sentences),
-    }
+    summary = " ".join(sentences)
+    checks = check_views(most_urgent_first(report.checks))
+    plan = plan_view(
+        checks,
+        report.message,
+        choices=guest_consents(checks, "restart_guests", "shut_down_guests"),
+        changes={"Rehearsal": [summary]},
+        question=f"Rehearse the rebuild of {report.hostname}?",
+        as_shown=pinned_losses(report),
+    )
+    return {**plan, "host_id": report.host_id, "hostname": report.hostname, "summary": summary}
 
 
 def blueprint(parts: Parts) -> Blueprint:

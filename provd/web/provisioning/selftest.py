@@ -6,12 +6,13 @@ from typing import TypedDict
 from quart import Blueprint, Response, g, redirect, request
 from werkzeug.wrappers import Response as Redirect
 
-from provd.domain.checks import CheckView, Result, checks_view
+from provd.domain.checks import Result, most_urgent_first
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Outcome
 from provd.domain.provisioning.selftest import SelftestRecord
 from provd.parts import Parts
+from provd.provisioning.preflight.plan import OperationPlanView, check_views, plan_view
 from provd.provisioning.selftest.checks import CheckedSelftest, SelftestRequest
 from provd.provisioning.selftest.machines import describe_machine
 from provd.store import operations
@@ -36,13 +37,10 @@ class ChoiceView(TypedDict):
     vlan: int | None
 
 
-class SelftestCheckView(TypedDict):
-    verdict: Result
-    """`blocked`, `warning` or `ok`."""
+class SelftestCheckView(OperationPlanView):
     summary: str
     """What the test would do. Empty if it is blocked."""
     choice: ChoiceView | None
-    checks: Sequence[CheckView]
 
 
 class SelftestView(TypedDict):
@@ -159,20 +157,19 @@ def selftest_view(db: Db, record: SelftestRecord) -> SelftestView:
 
 def _check_view(checked: CheckedSelftest) -> SelftestCheckView:
     """Return a test installation's dry run: the checks and, unless blocked, where it would run."""
-    checks = checks_view(checked.checks)
+    checks = check_views(most_urgent_first(checked.checks))
     if checked.order is None:
-        return {"verdict": Result.BLOCKED, "summary": "", "choice": None, "checks": checks}
-    model = checked.order.test.model
+        refusal = plan_view(checks, "The test cannot start.")
+        return {**refusal, "verdict": Result.BLOCKED, "overridable": False, "summary": "", "choice": None}
     place = checked.order.test.place
-    return {
-        "verdict": checks[0]["result"],
-        "summary": checked.summary,
-        "choice": {
-            "like": model.name,
-            "node": place.node,
-            "storage": place.storage,
-            "bridge": place.bridge,
-            "vlan": place.vlan,
-        },
-        "checks": checks,
+    chosen: ChoiceView = {
+        "like": checked.order.test.model.name,
+        "node": place.node,
+        "storage": place.storage,
+        "bridge": place.bridge,
+        "vlan": place.vlan,
     }
+    plan = plan_view(
+        checks, "The test can start.", effect=checked.summary, question="Start the test?", as_shown=chosen
+    )
+    return {**plan, "summary": checked.summary, "choice": chosen}

@@ -12,12 +12,8 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.operation_registry import KINDS
 from provd.parts import Parts
-from provd.provisioning.preflight.view import (
-    GivenUpView,
-    PreflightCheckView,
-    discarded_guests_view,
-    preflight_check_view,
-)
+from provd.provisioning.preflight.plan import PreflightCheckView, preflight_check_view
+from provd.provisioning.preflight.view import GivenUpView, discarded_guests_view
 from provd.provisioning.wipe.start import WipeRequest
 from provd.store import operations
 from provd.store.baremetal import wipes

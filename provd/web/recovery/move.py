@@ -5,13 +5,25 @@ from typing import TypedDict
 
 from quart import Blueprint, Response, g
 
-from provd.domain.checks import CheckView, Result, checks_view
+from provd.domain.checks import most_urgent_first
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
 from provd.domain.recovery.move import cancel_move_advice, next_steps, prepare_again
 from provd.parts import Parts
-from provd.provisioning.preflight.view import ForecastView, forecast_view
+from provd.provisioning.preflight.facts import RebuildFacts
+from provd.provisioning.preflight.plan import (
+    OperationPlanView,
+    check_views,
+    guest_consents,
+    interruptions,
+    pinned_losses,
+    plan_view,
+    restore_details,
+    restore_losses,
+)
+from provd.provisioning.preflight.run import PreflightReport
+from provd.provisioning.preflight.view import ForecastView, forecast_view, with_discarded
 from provd.recovery.move.start import MoveRequest
 from provd.store.cluster import maintenance
 from provd.store.recovery import move as moves
@@ -21,13 +33,9 @@ from provd.web.rendering import fragment, wants_fragment
 from provd.web.updates.api import DryRun
 
 
-class MoveCheckView(TypedDict):
+class MoveCheckView(OperationPlanView):
     host_id: HostId
     hostname: str
-    verdict: Result
-    """`blocked`, `warning` or `ok`."""
-    message: str
-    checks: Sequence[CheckView]
     forecast: ForecastView | None
     """What it lists as lost stays on the old disk."""
     way_back: str
@@ -62,6 +70,41 @@ def move_view(parts: Parts, host: Host) -> MoveView:
     }
 
 
+def _plan(report: PreflightReport, facts: RebuildFacts) -> MoveCheckView:
+    """Return the plan of a move: what happens, what stays on the old disk, and the way back."""
+    name = report.hostname
+    checks = check_views(most_urgent_first(report.checks))
+    forecast = with_discarded(facts.restoration.forecast, report)
+    way_back = cancel_move_advice(name)
+    plan = plan_view(
+        checks,
+        report.message,
+        choices=[
+            consent | {"default": consent["default"] or facts.is_only_node}  # It has no other way.
+            for consent in guest_consents(checks, "restart_guests", "back_up_guests")
+        ],
+        changes={
+            "Move": [f"{name} is saved and switched off. Then you change the hardware, and replace it."],
+            "Way back": [way_back],
+        },
+        losses={
+            **interruptions(report),
+            **restore_losses(forecast, lost="Only on the old disk"),
+            "Erased": ["Nothing."],
+        },
+        details=restore_details(forecast),
+        effect=f"This switches {name} off.",
+        as_shown=pinned_losses(report),
+    )
+    return {
+        **plan,
+        "host_id": report.host_id,
+        "hostname": name,
+        "forecast": forecast_view(forecast),
+        "way_back": way_back,
+    }
+
+
 def blueprint(parts: Parts) -> Blueprint:
     """Return the API routes that show, prepare and cancel the move of a node to new hardware."""
     api = Blueprint("move", __name__, url_prefix="/api")
@@ -85,16 +128,7 @@ def blueprint(parts: Parts) -> Blueprint:
         if not dry_run:
             operation = await parts.recovery.move_starter.start(host_id, body, g.actor)
             return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
-        report, facts = await parts.recovery.move_starter.check(host_id, body)
-        view: MoveCheckView = {
-            "host_id": host_id,
-            "hostname": report.hostname,
-            "verdict": report.verdict,
-            "message": report.message,
-            "checks": checks_view(report.checks),
-            "forecast": forecast_view(lists, report) if (lists := facts.restoration.forecast) else None,
-            "way_back": cancel_move_advice(report.hostname),
-        }
+        view = _plan(*await parts.recovery.move_starter.check(host_id, body))
         if wants_fragment():
             return fragment("cluster/update-checks.html", checked=[view], kind=Kind.MOVE)
         return view

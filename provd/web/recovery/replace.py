@@ -1,7 +1,7 @@
 """The replacement of a dead node: checks, dialog and start."""
 
 from collections.abc import Mapping, Sequence
-from typing import Annotated, TypedDict
+from typing import Annotated, Any, TypedDict
 
 import trio
 from attrs import evolve
@@ -10,7 +10,6 @@ from quart import Blueprint, Response, g, request
 from provd.cluster.dead_node import confirmation
 from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.domain.baremetal.power import PowerState
-from provd.domain.checks import Result
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
 from provd.domain.errors import Conflict
@@ -20,22 +19,34 @@ from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation
-from provd.domain.provisioning.plan_rows import PlanRowView
+from provd.domain.provisioning.plan_rows import PlanRowView, plan_lines
 from provd.domain.provisioning.restore import Restore
 from provd.domain.recovery.forecast.expendable import Mark
+from provd.domain.text.wording import duration
 from provd.host_os.restore import network
 from provd.parts import Parts
 from provd.provisioning.manual_install.sheet.offer import blocks_pxe_boot
+from provd.provisioning.preflight.plan import (
+    OperationPlanView,
+    check_views,
+    dead_node_consents,
+    pinned_losses,
+    plan_view,
+    restore_details,
+    restore_losses,
+    untested_consents,
+    untested_parts,
+)
 from provd.provisioning.preflight.plan_rows import rebuild_rows
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.preflight.view import (
     ForecastView,
-    PreflightCheckView,
     RootPasswordView,
     forecast_view,
-    preflight_check_view,
+    password_choices,
+    password_section,
     root_password_view,
-    untested_parts,
+    with_discarded,
 )
 from provd.recovery.replace import guest_checks
 from provd.recovery.replace.facts import ReplacementFacts, ReplaceRequest
@@ -104,13 +115,10 @@ class GuestFateView(TypedDict):
     volumes: Sequence[VolumeFateView]
 
 
-class ReplacementView(TypedDict):
+class ReplacementView(OperationPlanView):
     hostname: str
-    verdict: Result
-    message: str
-    overridable: bool
-    """All blocked checks can be named in `force`."""
-    checks: Sequence[PreflightCheckView]
+    lockout: str
+    """What happens to the old system, as a clause without a subject."""
     snapshot: int | None
     snapshot_at: Time | None
     snapshot_current_at: Time | None
@@ -140,7 +148,6 @@ class ReplacementView(TypedDict):
     untested: Sequence[Untested]
     plan: Sequence[PlanRowView]
     """The values of the installation, each with its source. provd chooses the disks on the machine."""
-    steps: Sequence[str]
 
 
 def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFacts) -> ReplacementView:
@@ -150,19 +157,52 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
     disks = facts.new_disks or ()
     is_alive = facts.life.answers or (facts.cluster_node is not None and facts.cluster_node.online)
     marks = parts.recovery.forecasts.marks()
-    plan = parts.sequencer.plan(Kind.REPLACE, facts.newcomer.host, options_of(report, facts))
+    steps = parts.sequencer.plan(Kind.REPLACE, facts.newcomer.host, options_of(report, facts))
+    checks = check_views(report.checks)
+    needs_word = not is_alive and facts.life.power is not PowerState.OFF and not facts.last_node
+    is_last = facts.last_node is not None and not is_alive and not facts.last_node.running
+    is_standalone = facts.last_node is not None and not facts.last_node.revival.cluster
+    lowers_votes = facts.cluster is not None and bool(votes_to_lower(facts.cluster, facts.name))
+    password = root_password_view(facts.newcomer)
+    forecast = with_discarded(facts.newcomer.restoration.forecast, report)
+    rows = [row for row in rebuild_rows(facts.newcomer) if not row["label"].startswith("Disk")]
+    lockout = _lockout(facts.name, is_last=is_last, is_standalone=is_standalone)
+    plan = plan_view(
+        checks,
+        report.message,
+        choices=[
+            *dead_node_consents(
+                checks,
+                old_system_is_off=needs_word,
+                all_nodes_are_off=is_last,
+                lower_expected_votes=lowers_votes,
+            ),
+            *untested_consents(report.checks),
+            *password_choices(facts.name, password),
+        ],
+        still_blocked=(),  # Most checks depend on the consents.
+        override={"force": [check.name for check in report.blockers]},
+        changes={
+            "Replace": [_what_happens(report, facts)],
+            "Settings": plan_lines(rows),
+            **password_section(password),
+        },
+        losses=restore_losses(forecast),
+        details=restore_details(forecast),
+        steps=[row.title for row in steps],
+        effect=f"This {lockout}, and {_target(facts.request)}.",
+        as_shown=_as_shown(report, facts),
+    )
     return {
+        **plan,
         "hostname": facts.name,
-        "verdict": report.verdict,
-        "message": report.message,
-        "overridable": report.overridable,
-        "checks": [preflight_check_view(check) for check in report.checks],
+        "lockout": lockout,
         "snapshot": facts.config_backup.id if facts.config_backup is not None else None,
         "snapshot_at": rfc3339(facts.config_backup.taken_at) if facts.config_backup is not None else None,
         "snapshot_current_at": rfc3339(facts.current_at) if facts.current_at is not None else None,
         "restore": facts.newcomer.restoration.restore,
-        "root_password": root_password_view(facts.newcomer),
-        "forecast": forecast_view(lists, report) if (lists := facts.newcomer.restoration.forecast) else None,
+        "root_password": password,
+        "forecast": forecast_view(forecast),
         "cards": [
             {
                 "name": nic.name,
@@ -181,14 +221,57 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
         "guests": [_guest_recovery_view(facts, guest, marks) for guest in facts.prediction.recoveries],
         "newer_replicas": facts.prediction.newer_replicas,
         "recommended_guests": facts.prediction.recommended(report.at),
-        "needs_word": not is_alive and facts.life.power is not PowerState.OFF and not facts.last_node,
-        "last_node": facts.last_node is not None and not is_alive and not facts.last_node.running,
-        "standalone": facts.last_node is not None and not facts.last_node.revival.cluster,
-        "needs_lower_votes": facts.cluster is not None and bool(votes_to_lower(facts.cluster, facts.name)),
+        "needs_word": needs_word,
+        "last_node": is_last,
+        "standalone": is_standalone,
+        "needs_lower_votes": lowers_votes,
         "untested": untested_parts(report.checks),
-        "plan": [row for row in rebuild_rows(facts.newcomer) if not row["label"].startswith("Disk")],
-        "steps": [row.title for row in plan],
+        "plan": rows,
     }
+
+
+def _lockout(name: str, *, is_last: bool, is_standalone: bool) -> str:
+    if is_standalone:
+        return f"gives the name and address of {name} to a new system"
+    return (
+        f"makes {name} the only node of its cluster"
+        if is_last
+        else f"locks the old {name} out of its cluster"
+    )
+
+
+def _target(request: ReplaceRequest) -> str:
+    """Return what happens to the new machine, as a clause without a subject."""
+    if request.manual_install is not None:
+        return f"takes over the system at {request.manual_install.address}"
+    return f"erases {', '.join(request.disks) or 'a blank disk, or one that you select later'}"
+
+
+def _what_happens(report: PreflightReport, facts: ReplacementFacts) -> str:
+    """Return one sentence on how the node is replaced, and which configuration backup it gets."""
+    onto = facts.request.manual_install
+    what = (
+        f"The system at {onto.address} becomes {facts.name}" if onto else f"{facts.name} is installed again"
+    )
+    if (saved := facts.config_backup) is None:
+        return f"{what}, without a configuration backup."
+    age = duration(max(0, (report.at - (facts.current_at or saved.taken_at)).total_seconds()))
+    return f"{what}, with configuration backup {saved.id}, which was current {age} ago."
+
+
+def _as_shown(report: PreflightReport, facts: ReplacementFacts) -> dict[str, Any]:
+    """Return the fields that pin the configuration backup, the replicas, the cards and the losses."""
+    replicas = facts.request.newer_replicas
+    shown: dict[str, Any] = {
+        "snapshot": facts.config_backup.id if facts.config_backup is not None else None,
+        "newer_replicas": facts.prediction.newer_replicas if replicas is None else dict(replicas),
+        **pinned_losses(report),
+    }
+    if facts.candidate is not None and facts.old_nics:
+        shown["cards"] = {
+            nic.name: str(facts.cards[nic.name]) for nic in facts.old_nics if nic.name in facts.cards
+        }
+    return shown
 
 
 def _guest_recovery_view(

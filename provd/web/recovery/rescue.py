@@ -13,7 +13,13 @@ from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest
 from provd.domain.text.labels import check_words
 from provd.domain.text.wording import counted, listed
 from provd.parts import Parts
-from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view
+from provd.provisioning.preflight.plan import (
+    OperationPlanView,
+    check_views,
+    dead_node_consents,
+    plan_view,
+    preflight_check_view,
+)
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 from provd.web.recovery.dead_node import next_step_with
@@ -107,11 +113,8 @@ class OldDataView(TypedDict):
     is_kept: bool
 
 
-class RescueView(TypedDict):
+class RescueView(OperationPlanView):
     hostname: str
-    verdict: Result
-    message: str
-    checks: Sequence[PreflightCheckView]
     guests: Sequence[PlannedGuestView]
     """Servers come before their clients."""
     needs_word: bool
@@ -130,11 +133,36 @@ def rescue_view(plan: RescuePlan) -> RescueView:
     )
     warns = has_guest_problem or any(check.result is Result.WARNING for check in plan.checks)
     unless_blocked = Result.WARNING if warns else Result.OK
+    confirmation: ConfirmationView = {
+        "leave_out": plan.request.leave_out,
+        "guests": [
+            {
+                "vmid": guest.vmid,
+                "target": guest.target,
+                "backup": guest.backup,
+                "from_replica": guest.from_replica,
+                "without": guest.without,
+                "storages": guest.storages,
+                "overcommit": guest.overcommit,
+            }
+            for guest in plan.accepted()
+        ],
+        "only_chosen": True,
+        "old_system_is_off": plan.request.old_system_is_off,
+        "lower_expected_votes": plan.request.lower_expected_votes,
+        "discard_old_data": plan.request.discard_old_data,
+        "keep_old_data": plan.request.keep_old_data,
+        "old_data_of": [old.vmid for old in plan.old_data],
+    }
+    checks = check_views(plan.checks)
+    consents = dead_node_consents(
+        checks, old_system_is_off=plan.needs_off_confirmation, lower_expected_votes=plan.lowers_votes
+    )
     return {
+        **plan_view(checks, _conclusion(plan), choices=consents, as_shown=confirmation),
+        "overridable": False,
         "hostname": plan.node,
         "verdict": Result.BLOCKED if plan.is_blocked else unless_blocked,
-        "message": _conclusion(plan),
-        "checks": [preflight_check_view(check) for check in plan.checks],
         "guests": [_guest_view(guest, plan) for guest in plan.guests],
         "needs_word": plan.needs_off_confirmation,
         "needs_lower_votes": plan.lowers_votes,
@@ -149,27 +177,7 @@ def rescue_view(plan: RescuePlan) -> RescueView:
             }
             for old in plan.old_data
         ],
-        "confirmation": {
-            "leave_out": plan.request.leave_out,
-            "guests": [
-                {
-                    "vmid": guest.vmid,
-                    "target": guest.target,
-                    "backup": guest.backup,
-                    "from_replica": guest.from_replica,
-                    "without": guest.without,
-                    "storages": guest.storages,
-                    "overcommit": guest.overcommit,
-                }
-                for guest in plan.accepted()
-            ],
-            "only_chosen": True,
-            "old_system_is_off": plan.request.old_system_is_off,
-            "lower_expected_votes": plan.request.lower_expected_votes,
-            "discard_old_data": plan.request.discard_old_data,
-            "keep_old_data": plan.request.keep_old_data,
-            "old_data_of": [old.vmid for old in plan.old_data],
-        },
+        "confirmation": confirmation,
     }
 
 

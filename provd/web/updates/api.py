@@ -5,15 +5,24 @@ from typing import Annotated, TypedDict
 
 from quart import Blueprint, Response, g
 
-from provd.domain.checks import CheckView, Result, checks_view
+from provd.domain.checks import Result, most_urgent_first
 from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host, HostId
-from provd.domain.operations import Kind, Operation
+from provd.domain.operations import Kind, Operation, kind_words
 from provd.domain.text.wording import capitalized, listed
 from provd.domain.updates.kernels import Pin
 from provd.domain.updates.packages import UpdatePreview, Updates
 from provd.monitoring.health import nodes
 from provd.parts import Parts
+from provd.provisioning.preflight.plan import (
+    OperationPlanView,
+    check_views,
+    guest_consents,
+    interruptions,
+    merged_plan,
+    pinned_losses,
+    plan_view,
+)
 from provd.provisioning.preflight.run import PreflightReport
 from provd.store.cluster import maintenance
 from provd.store.updates.pending import failed_kernels
@@ -90,19 +99,15 @@ class OutlookView(TypedDict):
     """These guests are off while the node reboots."""
 
 
-class MemberCheckView(TypedDict):
+class MemberCheckView(OperationPlanView):
     host_id: HostId
     hostname: str
-    verdict: Result
-    """`blocked`, `warning` or `ok`."""
-    message: str
-    checks: Sequence[CheckView]
     pending: PendingView
     outlook: OutlookView | None
     """null: it is blocked, or the check is for a maintenance."""
 
 
-class MemberCheckList(TypedDict):
+class MemberCheckList(OperationPlanView):
     hosts: Sequence[MemberCheckView]
 
 
@@ -122,7 +127,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def check_each(body: Request, kind: Kind) -> MemberCheckList | Response:
         """Run a rollout's preflight checks for each node, and return them as JSON or as an HTML fragment."""
         results = views((report for report, _ in await parts.updates.rollouts.check(body, kind)), kind)
-        return _checks_fragment(results, kind) or {"hosts": results}
+        return _checks_fragment(results, kind) or _rollout_plan(results, kind)
 
     @api.get("/hosts/<id:host_id>/updates")
     @endpoint
@@ -227,16 +232,49 @@ def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheck
     pending = pending_view(parts, parts.app_state.host(report.host_id))
     installs = pending["summary"] if kind is Kind.UPDATE else ""
     has_preview = kind is not Kind.MAINTENANCE and not report.blockers
+    outlook = _preview_view(report.update_preview, installs, pending["old_kernels"]) if has_preview else None
+    name = report.hostname
+    checks = check_views(most_urgent_first(report.checks))
+    if kind is Kind.MAINTENANCE:
+        costs_a_vote = any(
+            check.name == "quorum" and check.result is not Result.OK for check in report.checks
+        )
+        plan = plan_view(
+            checks,
+            report.message,
+            choices=guest_consents(checks, "restart_guests"),
+            losses=interruptions(report),
+            effect=f"This migrates the guests of {name} to other nodes.",
+            question=f"Put {name} into maintenance anyway?" if costs_a_vote else "",
+            as_shown=pinned_losses(report),
+        )
+    else:
+        verb = kind_words(kind).capitalize()
+        plan = plan_view(
+            checks,
+            report.message,
+            choices=guest_consents(checks, "restart_guests", "shut_down_guests"),
+            changes={verb: [f"{name}: {(outlook or pending)['summary']}"]},
+            losses={"Erased": ["Nothing."]},
+            question=f"{verb} {name}?",
+            as_shown=pinned_losses(report),
+        )
+    return {**plan, "host_id": report.host_id, "hostname": name, "pending": pending, "outlook": outlook}
+
+
+def _rollout_plan(hosts: Sequence[MemberCheckView], kind: Kind) -> MemberCheckList:
+    """Return the plan of an update or reboot of several nodes."""
+    verb = kind_words(kind).capitalize()
+    plan = merged_plan(
+        {host["hostname"]: host for host in hosts},
+        "No node is blocked.",
+        lambda checks: guest_consents(checks, "restart_guests", "shut_down_guests"),
+    )
     return {
-        "host_id": report.host_id,
-        "hostname": report.hostname,
-        "verdict": report.verdict,
-        "message": report.message,
-        "checks": checks_view(report.checks),
-        "pending": pending,
-        "outlook": _preview_view(report.update_preview, installs, pending["old_kernels"])
-        if has_preview
-        else None,
+        **plan,
+        "changes": {verb: [line for host in hosts for line in host["changes"][verb]]},
+        "question": f"{verb} {', '.join(host['hostname'] for host in hosts)}, in this order?",
+        "hosts": hosts,
     }
 
 

@@ -48,6 +48,7 @@ PRINTED_BY = {
         tuple(command for commands in CALLERS.values() for command in commands),
     ),
     "provd/provisioning/preflight/checks/": INSTALLATIONS,
+    "provd/provisioning/preflight/view.py": ("host rebuild", "host replace", "cluster rebuild"),
     "provd/recovery/move/checks.py": ("host move",),
     "provd/rehearsal/start.py": ("host rebuild",),
     "provd/provisioning/preflight/facts.py": INSTALLATIONS,

@@ -1,50 +1,48 @@
 """What commands print before they ask, and what they ask again."""
 
 import sys
+from contextlib import nullcontext
+from unittest.mock import Mock
 
 import click
 import pytest
 
 from provd.cli.client import Json
 from provd.cli.cluster.root_login import retry_login
-from provd.cli.confirmation import losses, print_findings
+from provd.cli.confirmation import Draft, Flags, print_findings
 from provd.cli.consents import to_go_on
-from provd.cli.errors import Blocked, WrongUse, raise_if_blocked
+from provd.cli.errors import Blocked, Outdated, WrongUse
+from provd.cluster.ok_to_stop.guests import ALLOW_RESTART
+from provd.domain.checks import Check, Result, blocked, ok, warning
+from provd.host_os.restore.preview import PreviewItem, RestorePreview
+from provd.provisioning.preflight.plan import (
+    check_views,
+    guest_consents,
+    merged_plan,
+    plan_view,
+    restore_losses,
+)
 
 
-def report(hostname: str, size: str, *lost: str) -> Json:
+def plan_of(hostname, size, *lost):
     checks = [
-        ("image", "ok", False, "It passed."),
-        ("rules", "warning", True, "A mere note."),
-        ("boot", "warning", False, f"An old system of {hostname} restarts."),
-        ("quorum", "warning", False, "A warning."),
-        ("backups", "blocked", False, "An overridden block."),
+        ok("image", "It passed."),
+        Check("rules", Result.WARNING, "A mere note.", routine=True),
+        warning("boot", f"An old system of {hostname} restarts."),
+        warning("quorum", "A warning."),
+        blocked("backups", "An overridden block."),
     ]
-    items = [{"text": f"Caches ({size})", "usual": True}, *({"text": text, "usual": False} for text in lost)]
-    return {
-        "hostname": hostname,
-        "checks": [
-            {
-                "name": name,
-                "result": result,
-                "routine": note,
-                "message": message,
-                "evidence": "",
-                "advice": "",
-            }
-            for name, result, note, message in checks
-        ],
-        "forecast": {"lost": items},
-        "drain": True,
-        "interrupted": [f"guest of {hostname}"],
-    }
+    items = [PreviewItem("caches", size=size, is_usual=True), *lost]
+    losses = {"Interrupted": [f"guest of {hostname}"], **restore_losses(RestorePreview(lost=items))}
+    return plan_view(check_views(checks), "", losses=losses, as_shown={"shown_losses": [hostname]})
 
 
-REPORTS = [report("pve1", "1.5 KiB"), report("pve2", "2 MiB", "Other data (3 GiB): /srv")]
+DATA = PreviewItem("other data", ("/srv",), 3 << 30)
+BOTH = merged_plan({"pve1": plan_of("pve1", 1536), "pve2": plan_of("pve2", 2 << 20, DATA)}, "")
 
 
 def test_counts_only_what_needs_no_attention(capsys: pytest.CaptureFixture[str]) -> None:
-    print_findings(REPORTS, verbose=False)
+    print_findings(BOTH, verbose=False)
     said = capsys.readouterr().err
     texts = (
         "It passed",
@@ -52,16 +50,22 @@ def test_counts_only_what_needs_no_attention(capsys: pytest.CaptureFixture[str])
         "A warning",
         "An overridden block",
         "restarts",
-        "2 checks passed, 2 notes",
+        "1 check passed, 1 note",
     )
     assert [said.count(text) for text in texts] == [0, 0, 1, 1, 2, 1]
-    print_findings(REPORTS, verbose=True)
-    assert capsys.readouterr().err.count("A mere note") == 2
+    print_findings(BOTH, verbose=True)
+    assert "A mere note" in capsys.readouterr().err
 
 
 def test_names_each_loss_once() -> None:
-    assert losses(REPORTS)["Lost"] == ["Caches", "pve2: Other data (3 GiB): /srv"]
-    assert losses(REPORTS)["Interrupted"] == ["guest of pve1, guest of pve2"]
+    assert BOTH["losses"]["Lost"] == ["Caches", "pve2: Other data (3 GiB): /srv"]
+    assert BOTH["losses"]["Interrupted"] == ["pve1: guest of pve1", "pve2: guest of pve2"]
+    assert BOTH["as_shown"] == {"shown_losses": ["pve1", "pve2"]}
+
+
+def test_several_hosts_cannot_be_overridden():
+    assert plan_of("pve1", 1)["overridable"]
+    assert not BOTH["overridable"]
 
 
 def test_a_wrong_password_is_asked_again_on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -84,15 +88,47 @@ def test_a_wrong_password_is_asked_again_on_a_terminal(monkeypatch: pytest.Monke
 
 
 def test_a_refusal_names_what_blocks_each_node():
-    def node(name, verdict, **results):
-        checks = [{"name": check, "result": result} for check, result in results.items()]
-        return {"verdict": verdict, "message": f"{name}.", "checks": checks}
+    def node(name, *checks):
+        return plan_view(check_views(checks), f"{name}.", as_shown={"shown_losses": []})
 
-    first = node("pve1", "blocked", image="ok", quorum="blocked")
-    last = node("pve3", "blocked", boot="warning", quorum="blocked", guests="blocked")
+    quorum = blocked("quorum", "No quorum.")
+    plans = {
+        "pve1": node("pve1", quorum),
+        "pve2": node("pve2", ok("ha", "No HA.")),
+        "pve3": node("pve3", quorum, blocked("guests", "A guest.")),
+    }
+    client = Mock(post=lambda *_, **__: merged_plan(plans, "All pass."))
     with pytest.raises(Blocked, match=r"^pve1\. pve3\.$") as raised:
-        raise_if_blocked([first, node("pve2", "ok", ha="ok"), last])
-    assert [check["name"] for check in raised.value.checks] == ["image", "quorum", "guests"]
+        Draft(client, "", {}, Flags(), returns=dict).run(dict)
+    blockers = [check["message"] for check in raised.value.checks if check["result"] == "blocked"]
+    assert blockers == ["pve1, pve3: No quorum.", "pve3: A guest."]
+
+
+@pytest.mark.parametrize(("yes", "question", "plans"), [(False, "Go?", 2), (True, "Go?", 1), (False, "", 1)])
+def test_a_new_plan_starts_only_after_a_new_answer(monkeypatch, yes, question, plans):
+    sent = []
+    monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
+    monkeypatch.setattr(click, "confirm", asked := Mock())
+
+    def post(_path, request, dry_run=None, returns=None):
+        if dry_run:
+            return plan_view([], "", question=question, as_shown={"shown_losses": [len(sent)]})
+        sent.append(request["shown_losses"])
+        if len(sent) == 1:
+            raise Outdated("The plan has changed.")
+        return {"id": 1}
+
+    with pytest.raises(Outdated) if plans == 1 else nullcontext():
+        Draft(Mock(post=post), "", {}, Flags(yes=yes), returns=dict).run(dict)
+    assert sent == [[number] for number in range(plans)]
+    assert asked.call_count == (2 if plans == 2 else 0)
+
+
+def test_a_consent_is_not_offered_as_the_way_past_another_check():
+    checks = check_views([blocked("guests", "CT 101.", advice=ALLOW_RESTART), blocked("quorum", "No vote.")])
+    plan = plan_view(checks, "Blocked.", choices=guest_consents(checks, "restart_guests"))
+    with pytest.raises(Blocked, match=r"what else blocks \(quorum\), and add: --restart-guests$"):
+        Draft(Mock(post=lambda *_, **__: plan), "", {}, Flags(yes=True), returns=dict).run(dict)
 
 
 def test_a_refusal_does_not_present_options_as_enough_while_other_checks_block():

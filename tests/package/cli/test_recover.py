@@ -8,8 +8,10 @@ import pytest
 from provd.cli.errors import Blocked, Failed
 from provd.cli.recovery import replace
 from provd.cli.recovery.recovery_run import Recovery
+from provd.provisioning.preflight.plan import plan_view
 
 TASK = {"label": "VM 100", "vmid": 100, "name": "wiki", "message": "", "came_without": []}
+PLAN = plan_view([], "") | {"guests": [], "recommended_guests": [], "hostname": "pve1"}
 
 
 def answer(step, presence="online", **more):
@@ -78,16 +80,14 @@ def test_each_answer_of_the_node_counts_as_a_return(before, after, was_back):
 @pytest.mark.parametrize(("outages", "is_confirmed"), [("AAA", True), ("ABB", False), ("AAB", True)])
 def test_a_confirmation_ends_when_the_node_was_online_meanwhile(monkeypatch, outages, is_confirmed):
     starts = Mock()
+    shown = {}
     since = iter(outages)
     monkeypatch.setattr(Recovery, "_outage_start", lambda _: (next(since), None))
     monkeypatch.setattr(Recovery, "_next_step", lambda _: answer("blocked", "offline"))
     monkeypatch.setattr(Recovery, "_follow", Mock())
-    monkeypatch.setattr(
-        replace, "check_replacement", lambda *_: {"guests": [], "recommended_guests": [], "hostname": "pve1"}
-    )
-    monkeypatch.setattr(replace, "show_replacement", shown := Mock())
-    monkeypatch.setattr(replace, "start_replacement", starts)
-    run = recovery(Mock(get=lambda *_, **__: {"off_at": None}))
+    monkeypatch.setattr(replace.Replacement, "show", lambda draft: shown.update(draft.request))
+    monkeypatch.setattr(replace.Replacement, "start", starts)
+    run = recovery(Mock(get=lambda *_, **__: {"off_at": None}, post=lambda *_, **__: PLAN))
     run.consents["old_system_is_off"] = True
     run._was_back()
     if outages == "AAB":
@@ -96,18 +96,16 @@ def test_a_confirmation_ends_when_the_node_was_online_meanwhile(monkeypatch, out
         starts.assert_not_called()
     else:
         run._replace(answer("replace", "offline"))
-    assert ("old_system_is_off" in shown.call_args.args[1]) == is_confirmed
+    assert ("old_system_is_off" in shown) == is_confirmed
 
 
 def test_it_declines_no_replica_for_the_guests_that_it_has_chosen(monkeypatch):
-    report = {"guests": [], "cards": [], "hostname": "pve1", "snapshot": 1}
-    report |= {"recommended_guests": [100], "newer_replicas": {"100": 5}}
+    report = PLAN | {"recommended_guests": [100], "newer_replicas": {"100": 5}}
     monkeypatch.setattr(Recovery, "_was_back", lambda _: False)
     monkeypatch.setattr(Recovery, "_next_step", lambda _: answer("replace", "offline"))
     monkeypatch.setattr(Recovery, "_follow", Mock())
-    monkeypatch.setattr(replace, "check_replacement", lambda *_: report)
-    monkeypatch.setattr(replace, "show_replacement", Mock())
-    client = Mock(get=lambda *_, **__: {"off_at": None})
+    monkeypatch.setattr(replace.Replacement, "show", Mock())
+    client = Mock(get=lambda *_, **__: {"off_at": None}, post=Mock(return_value=report))
     recovery(client)._replace(answer("replace", "offline"))
     assert client.post.call_args.args[1]["newer_replicas"] == {}
 
@@ -127,4 +125,4 @@ def test_it_declines_no_replica_for_the_guests_that_it_has_chosen(monkeypatch):
 def test_a_script_stops_for_data_whose_loss_nobody_has_accepted(planned, options, stops):
     guest = TASK | {"leaves_data": True, "partly_saved": False, "only_on_old_system": ["mp0"]} | planned
     with pytest.raises(Blocked, match="add: --abandon-guest 100") if stops else nullcontext():
-        recovery(Mock(), **options)._warn_of_unsaved({"hostname": "pve1", "guests": [guest]})
+        recovery(Mock(), **options)._warn_of_unsaved({"hostname": "pve1", "guests": [guest], "lockout": ""})

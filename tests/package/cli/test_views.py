@@ -28,7 +28,7 @@ def typed_requests(file):
     assignments = [node for node in nodes if isinstance(node, ast.Assign)]
     for call in (node for node in nodes if isinstance(node, ast.Call)):
         for keyword in call.keywords:
-            if keyword.arg == "returns" and isinstance(keyword.value, ast.Attribute):
+            if keyword.arg == "returns" and ast.unparse(keyword.value).startswith("views."):
                 has_path_first = ast.unparse(call.func).endswith((".get", ".post", ".append"))
                 path = call.args[0 if has_path_first else 1]
                 yield call.lineno, pattern_of(path, assignments), keyword.value.attr

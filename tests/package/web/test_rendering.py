@@ -12,7 +12,7 @@ from provd.domain.activity import Level
 from provd.domain.checks import ok
 from provd.domain.lifecycle import State
 from provd.parts import Parts
-from provd.provisioning.preflight.view import preflight_check_view
+from provd.provisioning.preflight.plan import preflight_check_view
 from provd.store import activity
 from provd.web.app import create_app
 from provd.web.http import assets, events

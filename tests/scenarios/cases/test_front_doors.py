@@ -1,29 +1,18 @@
 """At a terminal, a command asks the questions of its dialog. A script keeps its defaults."""
 
 import re
-from contextlib import asynccontextmanager
 from pathlib import Path
 
 from deploy.lab.cluster.node import shadow
 from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from provd.domain.lifecycle import State
-from scenarios.cases.building import build_case
 from scenarios.cases.case_file import read_case
 from scenarios.cases.past_operations import kinds
-from scenarios.cases.terminal import Terminal
-from scenarios.cases.three_nodes import HOMELAB
+from scenarios.cases.three_nodes import connected
 from support.daemon.command import Answer
 
 REBUILD = "host rebuild pve3 --accept-untested network-boot --wait"
-
-
-@asynccontextmanager
-async def connected(tmp_path, case=HOMELAB):
-    async with build_case(tmp_path, case) as site:
-        terminal = Terminal(site)
-        await terminal.connect()
-        yield terminal
 
 
 async def test_a_script_learns_all_options_at_once_and_gets_the_new_password(tmp_path):
@@ -38,7 +27,7 @@ async def test_a_script_learns_all_options_at_once_and_gets_the_new_password(tmp
         options += " --new-root-password --restore essentials"
         status, said = await terminal.run(f"host rebuild pve3 {options} --dry-run")
         assert status == 0
-        assert "use --keep-root-password" in said
+        assert "add `--keep-root-password`" in said
         assert await kinds(terminal) == []
         assert re.search(r"pve3 can be rebuilt, with \d warnings? \(.*settings", said)
         status, said = await terminal.run(f"host rebuild pve3 {options} --yes --wait")
@@ -52,7 +41,7 @@ async def test_a_new_disk_leads_to_a_move_which_erases_nothing(tmp_path):
         status, said = await terminal.converse(
             REBUILD,
             Answer("Where do you install pve3?", "2"),
-            Answer("May they restart?"),
+            Answer("May guests restart to migrate?"),
             Answer("Continue?", "y"),
         )
         assert status == 0
