@@ -20,7 +20,7 @@ from provd.store.database import Db, Store, open_store
 from provd.wiring import open_parts
 from support import core, known_warnings, tiers
 
-pytest_plugins = ["support.simulator.plugin"]
+pytest_plugins = ["support.simulator.plugin", "support.branches"]
 
 # The duration of an example depends on how busy the machine is.
 settings.register_profile("untimed", deadline=None, derandomize=True)
@@ -155,7 +155,7 @@ def pytest_collection_modifyitems(session: pytest.Session, items: list[pytest.It
         or session.config.getoption("lf", False)
     )
     if has_all and (renamed := _renamed_tests(items, session.config)):
-        message = f"tests/support/core.py or tiers.py names tests that do not exist: {', '.join(renamed)}"
+        message = f"a list in tests/support names tests that do not exist: {', '.join(renamed)}"
         if hasattr(session.config, "workerinput"):  # pytest-xdist drops the errors of its workers.
             print(message, file=sys.__stderr__, flush=True)
         raise pytest.UsageError(message)
@@ -168,7 +168,10 @@ def pytest_collection_modifyitems(session: pytest.Session, items: list[pytest.It
 
 
 def _renamed_tests(items: list[pytest.Item], config: pytest.Config) -> list[str]:
-    beginnings = () if _is_core_run(config) else (*tiers.NOT_SOAK, *core.WITH_FILES, *core.LEFT_OUT)
+    functions = {test.partition("[")[0] for test in tiers.SOAK_SCENARIOS}  # A seed can change the parameters.
+    beginnings = (
+        () if _is_core_run(config) else (*tiers.NOT_SOAK, *functions, *core.WITH_FILES, *core.LEFT_OUT)
+    )
     collected = {item.nodeid.removeprefix("tests/") for item in items}
     return [test for test in core.NAMED if test not in collected] + tiers.unmatched(items, beginnings)
 

@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: ["core lint scenarios:1/3", "quick scenarios:2/3", "scenarios:3/3"]
+        parts: ["--full core lint scenarios:1/2", "--full quick scenarios:2/2", "--soak scenarios"]
     runs-on: ubuntu-latest
     container:
       image: debian:13
@@ -26,7 +26,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install --yes git nodejs && git config --system safe.directory '*'
       - uses: actions/checkout@v6
-      - run: deploy/test --full ${{ matrix.parts }}
+      - run: deploy/test ${{ matrix.parts }}
 
   components:
     runs-on: ubuntu-latest

@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from deploy.lab.machine.root_directory import write_file
-from support import core
+from support import branches, core
 from support.simulator.plugin import is_in_share
 
 CHECKOUT = Path(__file__).parents[2]
@@ -57,10 +57,20 @@ def test_ci_runs_the_core_and_then_all_other_parts():
 def test_the_jobs_of_the_workflow_run_each_part_once():
     workflow = yaml.safe_load((CHECKOUT / ".github/workflows/provd.yaml").read_text())
     jobs = workflow["jobs"]["test"]["strategy"]["matrix"]["parts"]
-    jobs.append(workflow["jobs"]["components"]["steps"][-1]["run"].removeprefix("deploy/test --full"))
-    shares = [f"scenarios:{number}/3" for number in (1, 2, 3)]
+    jobs.remove("--soak scenarios")
+    jobs.append(workflow["jobs"]["components"]["steps"][-1]["run"].removeprefix("deploy/test "))
+    shares = [f"scenarios:{number}/2" for number in (1, 2)]
     others = [part for part in PARTS if part != "scenarios"]
-    assert sorted(" ".join(jobs).split()) == sorted(others + shares)
+    assert sorted(part for job in jobs for part in job.removeprefix("--full").split()) == sorted(
+        others + shares
+    )
+
+
+def test_a_scenario_only_waits_for_the_soak_run_if_others_take_its_branches():
+    seconds = {"slow": 9, "its twin": 8, "unique": 7, f"{branches.ALWAYS[0]}test": 6, "quick": 1}
+    places = {test: {"start"} for test in seconds} | {"unique": {"start", "rare"}}
+    places |= {"slow": {"start", "shared"}, "its twin": {"shared"}}
+    assert branches.can_wait(seconds, places) == ["slow"]
 
 
 @pytest.mark.parametrize(

@@ -67,7 +67,9 @@ NOT_SOAK = (
     "components/service/test_service.py::test_package",
 )
 """`deploy/test --full` keeps these, so that it tests each real component."""
-TIERS = ("quick", "full", *SOAK)
+SOAK_SCENARIOS = frozenset(Path(__file__).with_name("soak_scenarios.txt").read_text().splitlines())
+"""Slow scenarios whose branches of provd the full run takes without them. `branches.py` writes the list."""
+TIERS = ("quick", "full", "soak_scenarios", *SOAK)
 
 
 def needs(*programs):
@@ -78,6 +80,8 @@ def needs(*programs):
 
 def tier_of(item):
     test = item.nodeid.removeprefix("tests/")
+    if test in SOAK_SCENARIOS:
+        return "soak_scenarios"
     for part, beginnings in SOAK.items():
         if test.startswith(beginnings) and not test.startswith(NOT_SOAK):
             return part

@@ -21,6 +21,7 @@ from attrs import frozen
 
 from deploy.lab.runtime import SIMULATOR
 from provd.system.clock import CLOCK, SYSTEM_CLOCK, WallClock
+from support.branches import recorded
 from support.known_warnings import UNSENT_BODY
 from support.simulator.command_clock import CommandClock
 
@@ -123,4 +124,5 @@ def _run(
     warnings.filterwarnings("ignore", UNSENT_BODY, ResourceWarning)
     if before is not None:
         before(patch=pytest.MonkeyPatch())
-    sys.exit(main(arguments))
+    with recorded():
+        sys.exit(main(arguments))
