@@ -104,7 +104,6 @@ def plan_view(
     steps: Sequence[str] = (),
     effect: str = "",
     question: str = "Continue?",
-    typed_name: str | None = None,
     as_shown: Mapping[str, Any] = frozendict(),
 ) -> OperationPlanView:
     """Return a plan, with the verdict and the findings of its checks. Empty sections are left out.
@@ -112,12 +111,10 @@ def plan_view(
     By default, `still_blocked` has each check that blocks and that no consent is for.
     """
     choices = list(choices)
+    blockers = _blockers(checks)
     if still_blocked is None:
         resolved = {choice["check"] for choice in choices}
-        still_blocked = dict.fromkeys(
-            check["name"] for check in _blockers(checks) if check["name"] not in resolved
-        )
-    blockers = _blockers(checks)
+        still_blocked = dict.fromkeys(check["name"] for check in blockers if check["name"] not in resolved)
     is_overridable = bool(blockers) and all(check["overridable"] for check in blockers)
     unless_blocked = (
         Result.WARNING if any(check["result"] is Result.WARNING for check in checks) else Result.OK
@@ -141,7 +138,7 @@ def plan_view(
         "steps": steps,
         "effect": effect,
         "question": question,
-        "typed_name": typed_name,
+        "typed_name": None,
         "as_shown": dict(as_shown),
     }
 
@@ -240,9 +237,9 @@ def untested_parts(checks: Sequence[Check]) -> Sequence[Untested]:
 # --- losses ---
 
 
-def pinned_losses(*reports: PreflightReport) -> dict[str, list[str]]:
-    """Return the field of `as_shown` with which a start refuses any loss that these reports do not have."""
-    return {"shown_losses": [loss for report in reports for loss in report.losses]}
+def pinned_losses(report: PreflightReport) -> dict[str, list[str]]:
+    """Return the field of `as_shown` with which a start refuses any loss that this report does not have."""
+    return {"shown_losses": report.losses}
 
 
 def interruptions(report: PreflightReport) -> Sections:

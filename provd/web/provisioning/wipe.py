@@ -12,7 +12,7 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.operation_registry import KINDS
 from provd.parts import Parts
-from provd.provisioning.preflight.plan import PreflightCheckView, preflight_check_view
+from provd.provisioning.preflight.plan import PreflightCheckView, check_views
 from provd.provisioning.preflight.view import GivenUpView, discarded_guests_view
 from provd.provisioning.wipe.start import WipeRequest
 from provd.store import operations
@@ -116,7 +116,7 @@ def blueprint(parts: Parts) -> Blueprint:
             "message": report.message,
             "overridable": report.overridable,
             "blocked": bool(report.blockers),
-            "checks": [preflight_check_view(check) for check in report.checks],
+            "checks": check_views(report.checks),
             "disks": [disk_view(disk) for disk in disks],
             "given_up": discarded_guests_view(report),
             "steps": [step.title for step in KINDS[Kind.WIPE].steps.values()],

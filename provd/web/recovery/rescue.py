@@ -18,7 +18,6 @@ from provd.provisioning.preflight.plan import (
     check_views,
     dead_node_consents,
     plan_view,
-    preflight_check_view,
 )
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
@@ -260,7 +259,7 @@ def _as_rows(parts: Parts, host_id: HostId, plan: RescuePlan) -> Response:
         "hosts/host/banners/outage-plan.html",
         rows=planned_rows(plan, report.reading.guests if report is not None else ()),
         vmids=[guest.vmid for guest in plan.guests],
-        obstacles=[preflight_check_view(check) for check in blocking],
+        obstacles=check_views(blocking),
         is_idle=not (has_choices or plan.lowers_votes or plan.old_data or blocking),
         next_step=next_step_with(parts, parts.app_state.host(host_id), plan),
     )
