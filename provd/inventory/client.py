@@ -13,7 +13,7 @@ from provd.domain.errors import BadDocument, ConfigError, RegistrationFailed
 from provd.domain.text.secrets import Secret, without
 from provd.domain.text.untrusted_json import parse_json
 from provd.inventory.replies import EntryId, entries_in, id_in, matches, may_be_cut_off
-from provd.inventory.requests import FilledRequest, Values, fill, fill_json, require
+from provd.inventory.requests import OWN_CREATE, OWN_REMOVE, FilledRequest, Values, fill, fill_json, require
 from provd.proxmox.credentials.files import credentials_dir
 from provd.system.http.http_client import (
     NOT_SENT,
@@ -87,6 +87,18 @@ class InventoryClient:
                 permanent=False,
                 may_have_acted=not isinstance(exc, NOT_SENT),
             ) from exc
+
+    async def register(self, values: Values) -> None:
+        """Create or replace an entry with provd's own protocol. Safe to cancel and to repeat."""
+        response = await self.send(fill(OWN_CREATE, values))
+        if response.status_code not in (200, 201, 204):
+            raise self.error(response)
+
+    async def unregister(self, hardware_id: str) -> None:
+        """Delete an entry with provd's own protocol. A missing one counts as deleted."""
+        response = await self.send(fill(OWN_REMOVE, {"hardware_id": hardware_id}))
+        if response.status_code not in (200, 202, 204, *GONE):
+            raise self.error(response)
 
     async def find(self, find: Find, values: Values) -> Found:
         """Search for the entries whose fields have these values. An unclear reply is an error."""

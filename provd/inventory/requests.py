@@ -14,6 +14,7 @@ from provd.config.inventory import (
     InfrastructureSection,
     InventoryRequest,
     Numeral,
+    Remove,
     Update,
     has_dot_segment,
     placeholders_in,
@@ -25,11 +26,13 @@ from provd.domain.hosts import Host
 Values = Mapping[str, str | int]
 """The value of each placeholder. An empty text: the host has none."""
 
-_OWN_PROTOCOL = Create(
+# The requests of provd's own protocol, as in `deploy/inventory-openapi.yaml`.
+OWN_CREATE = Create(
     method="PUT",
     path="/servers/{hardware_id}",
     body={name: f"{{{name}}}" for name in ("hostname", "ip", "mac", "server_type_id")},
 )
+OWN_REMOVE = Remove(path=OWN_CREATE.path)
 
 
 @frozen
@@ -117,7 +120,7 @@ def update_of(section: InfrastructureSection) -> Update | None:
 def preview(section: InfrastructureSection, values: Values) -> dict[str, str]:
     """Return each request as a line for people, by its key. A placeholder without a value stays as it is."""
     shown = {name: f"{{{name}}}" for name in PLACEHOLDERS} | dict(values)
-    requests = dict(section.requests) or {"create": _OWN_PROTOCOL}
+    requests = dict(section.requests) or {"create": OWN_CREATE}
     if update := update_of(section):
         requests["update"] = update
     lines = {}

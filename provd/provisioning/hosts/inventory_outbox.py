@@ -7,7 +7,7 @@ from datetime import timedelta
 from functools import partial
 
 import trio
-from attrs import field, frozen
+from attrs import asdict, field, frozen
 
 from provd.config.inventory import InfrastructureSection
 from provd.config.provisioning import Config
@@ -20,7 +20,6 @@ from provd.domain.operations import Operation
 from provd.inventory.client import InventoryClient, open_inventory
 from provd.inventory.replies import EntryId, id_in
 from provd.inventory.requests import Values, hardware_id_of, preview, values_of
-from provd.provisioning.hosts.inventory import Registration, register, unregister
 from provd.provisioning.hosts.inventory_entry import HostEntry, identified, service_of, why_it_stays
 from provd.provisioning.hosts.inventory_identity import hardware_id, read_machine
 from provd.proxmox.admin import ClusterAdmin
@@ -237,7 +236,7 @@ class InventoryOutbox:
             async with self._attempt() as client:
                 if self._config.infrastructure.create is not None:
                     return await self._entry(client, host, self._values(host)).remove()
-                await unregister(client.http, client.base_url, client.token, sent_id, client.token_header)
+                await client.unregister(sent_id)
         return f"removed {host.hostname} from the inventory"
 
     def _chosen_entry(self, db: Db, host: Host, text: str) -> Entry:
@@ -290,14 +289,7 @@ class InventoryOutbox:
         values = self._values(host)
         async with self._attempt() as client:
             if section.create is None:
-                registration = Registration(
-                    hardware_id=pending.hardware_id,
-                    hostname=pending.hostname,
-                    ip=pending.ip,
-                    mac=pending.mac,
-                    server_type_id=pending.server_type_id,
-                )
-                await register(client.http, client.base_url, client.token, registration, client.token_header)
+                await client.register(asdict(pending))
             elif section.accepts(host.server_type):
                 await self._entry(client, host, values).register()
             else:

@@ -10,7 +10,6 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
 
-import attrs
 import h11
 import pytest
 import trio
@@ -19,9 +18,10 @@ from attrs import frozen
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from provd.domain.errors import InventoryFailed
+from provd.domain.errors import InventoryFailed, RegistrationFailed
 from provd.domain.text.secrets import Secret
-from provd.provisioning.hosts.inventory import Registration, RegistrationFailed, register, unregister
+from provd.inventory.client import InventoryClient
+from provd.inventory.requests import OWN_CREATE, Values
 from provd.store.retry import retry_delay
 from provd.system.http.http_client import open_client
 from support.timeouts import TIMEOUT
@@ -29,13 +29,14 @@ from support.timeouts import TIMEOUT
 CONTRACT = Path(__file__).parents[4] / "deploy" / "inventory-openapi.yaml"
 TOKEN = Secret("token-which-nobody-may-see")
 GONE = (200, 202, 204, 404, 410)
-PVE4 = Registration(
-    hardware_id="4c4c4544-0042-3510-8050-b4c04f564433",
-    hostname="pve4",
-    ip="192.168.1.14",
-    mac="52:54:00:12:34:56",
-    server_type_id="compute-small",
-)
+HARDWARE_ID = "4c4c4544-0042-3510-8050-b4c04f564433"
+PVE4 = {
+    "hardware_id": HARDWARE_ID,
+    "hostname": "pve4",
+    "ip": "192.168.1.14",
+    "mac": "52:54:00:12:34:56",
+    "server_type_id": "compute-small",
+}
 
 
 @frozen
@@ -99,14 +100,14 @@ async def inventory(
 
 
 async def send_server(
-    base_url: str, registration: Registration = PVE4, token: Secret | None = TOKEN
+    base_url: str, registration: Values = PVE4, token: Secret | None = TOKEN
 ) -> RegistrationFailed | None:
     """One attempt. Returns None or the error."""
     failed = None
     with trio.fail_after(TIMEOUT):
         async with open_client(fingerprint="") as client:  # spares loading the system's authorities
             try:
-                await register(client, base_url, token, registration)
+                await InventoryClient(client, base_url, token).register(registration)
             except RegistrationFailed as exc:
                 failed = exc
     assert failed is None or isinstance(failed, InventoryFailed)
@@ -121,17 +122,21 @@ async def test_success(status: int) -> None:
         assert await send_server(server.base_url) is None
     [request] = server.requests
     assert request.method == "PUT"
-    assert request.target == f"/api/servers/{PVE4.hardware_id}"
+    assert request.target == f"/api/servers/{HARDWARE_ID}"
     assert request.headers["authorization"] == f"Bearer {TOKEN.reveal()}"
     assert request.headers["content-type"] == "application/json"
-    assert request.document == attrs.asdict(PVE4, filter=lambda field, _: field.name != "hardware_id")
+    assert request.body == (
+        b'{"hostname": "pve4", "ip": "192.168.1.14", "mac": "52:54:00:12:34:56", '
+        b'"server_type_id": "compute-small"}'
+    )
 
 
 def test_the_openapi_description_has_the_same_fields() -> None:
     """And the same path."""
     contract = yaml.safe_load(CONTRACT.read_text())
     server = contract["components"]["schemas"]["Server"]
-    sent = {field.name for field in attrs.fields(Registration)} - {"hardware_id"}
+    assert isinstance(OWN_CREATE.body, dict)
+    sent = set(OWN_CREATE.body)
     assert set(server["required"]) == set(server["properties"]) == sent
     assert set(contract["paths"]) == {"/servers/{hardware_id}"}
     methods = contract["paths"]["/servers/{hardware_id}"]
@@ -235,7 +240,7 @@ async def test_an_invalid_base_url(base_url: str) -> None:
 async def test_rejects_a_hardware_id_that_is_no_path_segment(hardware_id: str) -> None:
     """No request is sent."""
     async with inventory() as server:
-        failed = await send_server(server.base_url, attrs.evolve(PVE4, hardware_id=hardware_id))
+        failed = await send_server(server.base_url, {**PVE4, "hardware_id": hardware_id})
     assert server.requests == []
     assert failed is not None
     assert failed.permanent
@@ -249,7 +254,7 @@ async def test_rejects_a_hardware_id_that_is_no_path_segment(hardware_id: str) -
 async def test_any_hardware_id_is_one_segment(hardware_id: str) -> None:
     """Any other id is rejected."""
     async with inventory() as server:
-        failed = await send_server(server.base_url, attrs.evolve(PVE4, hardware_id=hardware_id))
+        failed = await send_server(server.base_url, {**PVE4, "hardware_id": hardware_id})
     if failed is not None:
         assert failed.permanent
         assert server.requests == []
@@ -265,7 +270,7 @@ async def test_any_hardware_id_is_one_segment(hardware_id: str) -> None:
 async def test_the_body_contains_any_text_unchanged(text: str) -> None:
     """For any characters."""
     async with inventory() as server:
-        assert await send_server(server.base_url, attrs.evolve(PVE4, server_type_id=text)) is None
+        assert await send_server(server.base_url, {**PVE4, "server_type_id": text}) is None
     assert server.requests[0].document["server_type_id"] == text
 
 
@@ -284,13 +289,13 @@ def test_any_number_of_attempts_has_a_delay(attempts: int) -> None:
 # --- taking it back -------------------------------------------------------------------------------
 
 
-async def delete_server(base_url: str, hardware_id: str = PVE4.hardware_id) -> RegistrationFailed | None:
+async def delete_server(base_url: str, hardware_id: str = HARDWARE_ID) -> RegistrationFailed | None:
     """One attempt to remove an entry. Returns None or the error."""
     failed = None
     with trio.fail_after(TIMEOUT):
         async with open_client(fingerprint="") as client:
             try:
-                await unregister(client, base_url, TOKEN, hardware_id)
+                await InventoryClient(client, base_url, TOKEN).unregister(hardware_id)
             except RegistrationFailed as exc:
                 failed = exc
     assert TOKEN.reveal() not in str(failed)
@@ -304,7 +309,7 @@ async def test_removes_an_entry(status: int) -> None:
         assert await delete_server(server.base_url) is None
     [request] = server.requests
     assert request.method == "DELETE"
-    assert request.target == f"/api/servers/{PVE4.hardware_id}"
+    assert request.target == f"/api/servers/{HARDWARE_ID}"
     assert request.headers["authorization"] == f"Bearer {TOKEN.reveal()}"
     assert "content-type" not in request.headers
     assert request.body == b""

@@ -9,7 +9,7 @@ from deploy.lab.vm_lab.iso import inventory, proxmox_api
 from deploy.lab.vm_lab.iso.errors import Failed
 from deploy.lab.vm_lab.iso.proxmox_api import ProxmoxApi
 from package.proxmox.served_cluster import NET, PASSWORD, served_cluster
-from provd.provisioning.hosts.inventory import Registration, register
+from provd.inventory.client import InventoryClient
 from provd.system.http.http_client import open_client
 from support.timeouts import TIMEOUT
 
@@ -72,7 +72,7 @@ async def test_the_inventory_keeps_what_provd_sends(tmp_path):
             while not await is_open(port):
                 await trio.sleep(0.05)
         url = f"http://127.0.0.1:{port}{inventory.BASE}"
-        await register(client, url, None, Registration(hardware_id=UUID, **entry))
+        await InventoryClient(client, url, None).register({"hardware_id": UUID, **entry})
     assert servers.entry(UUID) == entry
 
 
