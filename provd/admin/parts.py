@@ -1,26 +1,30 @@
 """Builds the parts with which provd configures, checks and backs up itself."""
 
+from collections.abc import Sequence
 from functools import partial
 
 from attrs import frozen
 
-from provd.admin.doctor.background import BackgroundChecks
+from provd.admin.doctor.addresses import check_node
+from provd.admin.doctor.background import REQUEST_SECONDS, BackgroundChecks
+from provd.admin.doctor.checks import REMOTE
 from provd.admin.doctor.doctor import Doctor
+from provd.admin.doctor.runner import DoctorProbe
 from provd.admin.doctor.sealed_values import SealedValues
-from provd.admin.doctor.storage import KnownImage
 from provd.admin.self_backup.authority import CheckedAuthority
 from provd.admin.self_backup.contents import Contents
 from provd.admin.self_backup.parts import SelfBackup
 from provd.admin.settings.settings import Settings
 from provd.admin.upgrade import Conversions
-from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL
-from provd.baremetal.images.library import ImageLibrary
 from provd.baremetal.parts import BaremetalParts
+from provd.cluster.monitor import ClusterMonitor
 from provd.cluster.parts import ClusterParts
+from provd.domain.checks import Check, Result
 from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.monitoring.notifications.notifier import Notifier
 from provd.monitoring.parts import MonitoringParts
 from provd.proxmox.parts import ProxmoxParts
+from provd.store.database import now
 from provd.store.parts import CoreParts
 
 
@@ -70,31 +74,42 @@ class AdminParts:
         )
         self_backup = SelfBackup.build(contents, cluster.connector, proxmox.admin, monitoring.cluster_monitor)
         core.app_state.authority = CheckedAuthority(self_backup.copies)
+        background_checks = BackgroundChecks(config, proxmox.connection.clock_difference)
+        update_cluster = partial(_update_cluster, monitoring.cluster_monitor, proxmox)
         return cls(
             settings=settings,
             self_backup=self_backup,
             doctor=Doctor(
                 config,
                 core.environ,
-                images=partial(known_images, baremetal.image_jobs.library),
+                updates=[
+                    DoctorProbe(
+                        name="Public URL",
+                        seconds=REQUEST_SECONDS + 1,
+                        run=background_checks.update_public_url,
+                    ),
+                    DoctorProbe(name="Clock", seconds=REMOTE, run=background_checks.update_clock),
+                    DoctorProbe(name="Cluster", seconds=REMOTE, run=update_cluster),
+                ],
                 loaders=boot.loaders if config.pxe.enabled else None,
                 power=baremetal.power,
                 loader_url=lambda: f"{boot.base_url(config.server)}/boot" if boot.address else "",
-                cluster=lambda: proxmox.connection.confirmed_section,
             ),
-            background_checks=BackgroundChecks(config, proxmox.connection.clock_difference),
+            background_checks=background_checks,
             sealed_values=SealedValues(core.seal),
             conversions=Conversions(backup_files, baremetal.image_jobs.library),
         )
 
 
-def known_images(library: ImageLibrary) -> list[KnownImage]:
-    """Return the image files that `provd doctor` checks."""
-    return [
-        KnownImage(
-            name=image.name,
-            default=image.is_default,
-            files={library.files.of(image.name) / file: None for file in (KERNEL, INITRD, ISO)},
-        )
-        for image in library.everything()
-    ]
+async def _update_cluster(monitor: ClusterMonitor, proxmox: ProxmoxParts) -> Sequence[Check]:
+    """Check the cluster now, if there is one. The monitor keeps the results.
+
+    Return a wrong clock if provd has never logged in: the background check then has no node to compare with.
+    """
+    if not proxmox.access.exists:
+        return ()
+    report = await monitor.examine(is_routine=True)
+    if report.worst is not None or proxmox.connection.remembered():
+        return ()
+    _, *clock = await check_node(proxmox.access.section, now())
+    return [check for check in clock if check.result is not Result.OK]

@@ -12,7 +12,7 @@ from attrs import frozen
 from provd.cluster.connect.address import read_fingerprint
 from provd.cluster.final_backup.hold import forget_outdated
 from provd.cluster.health import Access, health_checks, problems_to_log
-from provd.config.provisioning import SshSection
+from provd.config.provisioning import ProxmoxSection, SshSection
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import BackgroundJob
 from provd.domain.checks import Check, CheckView, Result, blocked, checks_view, healthy, ok, warning
@@ -54,6 +54,7 @@ SSH_SECONDS = 15.0
 """Time limit for the SSH login on a node."""
 
 UNREACHABLE = "unreachable"
+FINGERPRINT = "proxmox.join_fingerprint"
 
 SURVEY = BackgroundJob(
     name="survey",
@@ -246,33 +247,16 @@ class ClusterMonitor:
             at = now()
             checks = health_checks(self._access.section, access, settled, failure, at, lost)
             if self._access.exists and self._access.created is None and not self.can_check:
-                checks.append(await self._check_fingerprint())
+                checks.append(
+                    await check_fingerprint(
+                        self._connection.confirmed_section,
+                        is_known=self._access.is_configured,
+                        has_others=len(self._connection.remembered()) > 1,
+                    )
+                )
             self.last = ClusterReport(at=at, survey=survey, failure=failure, checks=checks, settled=settled)
             self._app_state.page_signal.notify()
             return self.last
-
-    async def _check_fingerprint(self) -> Check:
-        """Compare the certificate of the configured node with `proxmox.join_fingerprint`.
-
-        That is all that provd can check without credentials.
-        """
-        name = "proxmox.join_fingerprint"
-        section = self._connection.confirmed_section
-        address = section.existing_node
-        assert address is not None
-        try:
-            actual = await read_fingerprint(address, section.api_port)
-        except Invalid as exc:
-            return warning(name, f"provd could not compare it with the certificate of {address}: {exc}.")
-        if actual == section.join_fingerprint or self._access.is_configured(actual):
-            return ok(name, f"{address} has the expected certificate.")
-        has_others = len(self._connection.remembered()) > 1
-        return (warning if has_others else blocked)(
-            name,
-            f"The certificate of {address} does not match {name}. It has {actual}.",
-            advice="Compare that with the output of `pvenode cert info` on the node. If it is the same, "
-            f"set {name} to it, and restart provd.",
-        )
 
     async def _survey(self, *, is_routine: bool) -> tuple[Survey | None, str]:
         """Read the state of the cluster within a time limit. Return the survey, or None and the error.
@@ -344,6 +328,35 @@ class ClusterMonitor:
         except SshFailed as exc:
             return exc
         return SshFailed(f"`true` failed with exit status {done.exit_status}") if done.exit_status else None
+
+
+async def check_fingerprint(
+    section: ProxmoxSection, *, is_known: Callable[[str], bool] = lambda _: False, has_others: bool = False
+) -> Check:
+    """Compare the certificate of the configured node with `proxmox.join_fingerprint`, without a login.
+
+    `is_known` accepts other certificates of the cluster. With `has_others`, provd knows other nodes, so a
+    failure is only a warning.
+    """
+    address = section.existing_node
+    assert address is not None
+    failure = warning if has_others else blocked
+    try:
+        actual = await read_fingerprint(address, section.api_port)
+    except Invalid as exc:
+        return failure(
+            FINGERPRINT,
+            f"provd could not read the certificate of {address}: {exc}.",
+            advice="Start that node, or correct proxmox.existing_node. Then check again.",
+        )
+    if actual == section.join_fingerprint or is_known(actual):
+        return ok(FINGERPRINT, f"{address} has the expected certificate.")
+    return failure(
+        FINGERPRINT,
+        f"The certificate of {address} does not match {FINGERPRINT}. It has {actual}.",
+        advice="Compare that with the output of `pvenode cert info` on the node. If it is the same, "
+        f"set {FINGERPRINT} to it, and restart provd.",
+    )
 
 
 class MemberView(TypedDict):

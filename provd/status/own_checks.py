@@ -6,7 +6,6 @@ from provd.admin.doctor.clock import SET_CLOCK
 from provd.admin.doctor.storage import check_disk
 from provd.domain.checks import (
     Check,
-    Result,
     blocked,
     ok,
     warning,
@@ -44,8 +43,7 @@ def database(parts: Parts) -> Check:
 def disk(parts: Parts) -> Check:
     """Check the free space for provd's state directory. The result is blocked or OK, never a warning."""
     paths = parts.config.paths
-    [check] = check_disk([paths.state_dir], (), paths.archives)
-    return evolve(check, name="Disk") if check.result is Result.BLOCKED else ok("Disk", check.message)
+    return check_disk(paths.state_dir, paths.archives)
 
 
 def clock(parts: Parts) -> Check:

@@ -139,7 +139,11 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(
         image_downloads.blueprint(parts.config, parts.baremetal.image_jobs, parts.proxmox.connection.survey)
     )
-    app.register_blueprint(doctor.blueprint(parts.admin.doctor, parts.monitoring.notifier, pages))
+    app.register_blueprint(
+        doctor.blueprint(
+            parts.admin.doctor, parts.monitoring.notifier, pages, lambda: readiness.doctor_checks(parts)
+        )
+    )
     app.register_blueprint(notifications.blueprint(parts.monitoring.notifier))
     app.register_blueprint(heartbeat.blueprint(parts))
     logins = command_logins.Logins()

@@ -6,17 +6,20 @@ A test from this machine is a hint, not a proof: other machines may be behind an
 import json
 from collections.abc import Iterator, Sequence
 from datetime import datetime
-from email.utils import parsedate_to_datetime
 from ipaddress import IPv4Address, ip_address
 from urllib.parse import urlsplit
 
 import trio
+from attrs import evolve
 
+from provd.cluster.monitor import check_fingerprint
 from provd.config.provisioning import ProxmoxSection
-from provd.domain.checks import Check, Result, blocked, ok, unknown, warning
+from provd.domain.checks import Check, Result, blocked, not_used, ok, unknown, warning
+from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import CLOCK_WRONG
 from provd.domain.text.wording import duration
-from provd.system.http.http_client import HTTPError, InvalidURL, describe_failure, find_mismatch, open_client
+from provd.proxmox.api.client import read_clock
+from provd.system.http.http_client import HTTPError, InvalidURL, describe_failure, open_client
 
 HEALTH = "/healthz"
 
@@ -33,6 +36,7 @@ async def check_url(
 
     `local` is the address on their network to connect from. With `health`, provd must reply, not just any web
     server. `running` says that a server is known to listen; otherwise no response is an unknown result.
+    The result comes last, after the warnings about the form of the URL.
     """
     parts = urlsplit(url)
     host = parts.hostname or ""
@@ -133,29 +137,17 @@ def is_provd(status: int, body: bytes) -> bool:
 
 async def check_node(section: ProxmoxSection, now: datetime) -> Sequence[Check]:
     """Check that the configured node serves the expected certificate, and compare its clock with `now`."""
-    node = section.existing_node
-    if node is None:
-        return [ok("cluster", "Not used: proxmox.existing_node is not set.")]
-    host = f"[{node}]" if node.version == 6 else str(node)
+    if section.existing_node is None:
+        return [not_used("cluster", "proxmox.existing_node is not set.")]
+    node = str(section.existing_node)
+    check = evolve(await check_fingerprint(section), name="cluster")
+    if check.blocks:
+        return [check]
     try:
-        async with open_client(fingerprint=section.join_fingerprint) as client:
-            answer = await client.get(f"https://{host}:{section.api_port}/")
-    except HTTPError as exc:
-        sentence = f"The node {node} is unreachable: {describe_failure(exc)}."
-        if find_mismatch(exc):
-            return [
-                blocked(
-                    "cluster",
-                    sentence,
-                    advice="Compare proxmox.join_fingerprint with the output of `pvenode cert info` there. "
-                    "It changes when the certificate is renewed.",
-                )
-            ]
-        return [blocked("cluster", sentence, advice="Correct proxmox.existing_node, or start that node.")]
-    checks = [ok("cluster", f"The node {node} responds with the expected certificate.")]
-    if (theirs := parse_date(answer.headers.get("Date", ""))) is None:
-        return checks
-    return [*checks, check_clock_difference((now - theirs).total_seconds(), str(node))]
+        theirs = await read_clock(node, section.api_port, section.join_fingerprint)
+    except ClusterFailed as exc:
+        return [check, unknown("clock", f"provd could not read the clock of {node}: {exc}.")]
+    return [check, check_clock_difference((now - theirs).total_seconds(), node)]
 
 
 def check_clock_difference(ahead: float, node: str) -> Check:
@@ -175,12 +167,3 @@ def check_clock_difference(ahead: float, node: str) -> Check:
     if abs(ahead) > NOTICEABLY_OFF:
         return warning("clock", sentence, advice=advice)
     return ok("clock", f"The clocks of this machine and {node} agree.")
-
-
-def parse_date(text: str) -> datetime | None:
-    """Parse an HTTP date. Return None if it is invalid or has no time zone."""
-    try:
-        parsed = parsedate_to_datetime(text)
-    except ValueError:
-        return None
-    return parsed if parsed.tzinfo is not None else None

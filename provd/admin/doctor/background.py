@@ -1,18 +1,19 @@
 """Checks that need the network, repeated while provd runs."""
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from datetime import datetime, timedelta
 from ipaddress import ip_address
 from urllib.parse import urlsplit
 
 import trio
+from attrs import evolve
 
 from provd.admin.doctor.addresses import check_clock_difference, check_url, is_ip_address, is_loopback_url
 from provd.admin.doctor.clock import check_clock
 from provd.admin.doctor.direct_https import update_direct_https
 from provd.baremetal.pxe import interfaces
 from provd.config.provisioning import Config
-from provd.domain.checks import Check, Result, blocked, ok, warning
+from provd.domain.checks import Check, Result, blocked, not_used, ok
 from provd.store.database import now
 
 KEY = "server.public_url"
@@ -26,7 +27,7 @@ SETTLE_SECONDS = 0.5
 
 
 class BackgroundChecks:
-    """Checks the public URL and the clock periodically, and keeps the latest result of each."""
+    """Checks the public URL and the clock periodically and for the doctor, and keeps the last results."""
 
     def __init__(self, config: Config, clock_difference: Callable[[], Awaitable[timedelta | None]]) -> None:
         """`clock_difference` returns how far the cluster's clock is ahead of ours, if known."""
@@ -35,59 +36,72 @@ class BackgroundChecks:
         # For trying provd out on one machine.
         self._is_local = not config.pxe.enabled and is_loopback_url(self._url)
         # Behind some routers, a machine cannot reach itself by its public address.
-        self._failure = blocked if _is_direct(config) else warning
+        self._failure = Result.BLOCKED if _is_direct(config) else Result.WARNING
         self._clock_difference = clock_difference
         self.public_url = ok(KEY, f"Hosts use {self._url}.")
         self.clock = ok("clock", "The clock was not checked yet.")
         self.clock_compared_at: datetime | None = None
         """When `clock` was compared with the cluster, if it was."""
+        self._url_pause = trio.CancelScope()
+        self._clock_pause = trio.CancelScope()
 
     async def watch(self) -> None:
         """Repeat the checks of the public URL and the clock until cancelled."""
         async with trio.open_nursery() as nursery:
             nursery.start_soon(self._watch_url)
             while True:
-                self.clock = await self._check_clock()
-                await trio.sleep(_pause_after(self.clock))
+                self._clock_pause = trio.CancelScope()
+                await self.update_clock()
+                with self._clock_pause:
+                    await trio.sleep_forever()
 
     async def _watch_url(self) -> None:
         """Check the public URL periodically, and whenever an address of this machine changes."""
         with interfaces.changes() as changed:
             while True:
-                self.public_url = await self._check_url()
+                self._url_pause = trio.CancelScope()
+                await self.update_public_url()
                 await update_direct_https(self._config)
-                with trio.move_on_after(_pause_after(self.public_url)):
+                with self._url_pause:
                     await changed()
                     await trio.sleep(SETTLE_SECONDS)
 
-    async def _check_url(self) -> Check:
-        """Check that provd responds at its public URL. A failure is only a warning if a router or proxy may
-        be in between.
-        """
-        passed = ok(KEY, f"Hosts use {self._url}.")
-        if self._is_local:
-            return passed
-        with trio.move_on_after(REQUEST_SECONDS):
-            for check in await check_url(KEY, self._url, None, running=True, health=True):
-                if check.result is Result.BLOCKED:
-                    return self._failure(KEY, check.message, check.evidence, check.advice)
-            return passed
-        return self._failure(KEY, f"{self._url} did not respond in {REQUEST_SECONDS:.0f} s.")
+    async def update_public_url(self) -> Sequence[Check]:
+        """Check now that provd responds at its public URL. Return the warnings that only the doctor shows.
 
-    async def _check_clock(self) -> Check:
-        """Compare the clock with the cluster's. If that is unknown, check whether NTP synchronizes it."""
+        A failure is only a warning if a router or proxy may be in between.
+        """
+        checks: Sequence[Check] = [blocked(KEY, f"{self._url} did not respond in {REQUEST_SECONDS:.0f} s.")]
+        with trio.move_on_after(REQUEST_SECONDS):
+            checks = await check_url(KEY, self._url, None, running=True, health=True)
+        *warnings, check = checks
+        if self._is_local:
+            return [evolve(check, result=Result.WARNING)]
+        self.public_url = evolve(check, result=self._failure) if check.blocks else check
+        self._url_pause.deadline = _next_time(self.public_url)
+        return warnings
+
+    async def update_clock(self) -> Sequence[Check]:
+        """Compare the clock with the cluster's now. If that is unknown, check whether NTP synchronizes it.
+
+        Return the check of NTP for the doctor, if it is not OK and has not decided the result.
+        """
         difference = await self._clock_difference()
         self.clock_compared_at = now() if difference is not None else None
+        ntp = check_clock()
         if difference is not None:
-            return check_clock_difference(-difference.total_seconds(), "the cluster")
-        if self._is_local or (ntp := check_clock()).result is Result.UNKNOWN:
-            return ok("clock", "There is no cluster to compare the clock with.")
-        return ntp
+            self.clock = check_clock_difference(-difference.total_seconds(), "the cluster")
+        elif self._is_local or ntp.result is Result.UNKNOWN:
+            self.clock = not_used("clock", "there is no cluster to compare the clock with.")
+        else:
+            self.clock = ntp
+        self._clock_pause.deadline = _next_time(self.clock)
+        return [] if ntp.result is Result.OK or ntp is self.clock else [ntp]
 
 
-def _pause_after(check: Check) -> float:
-    """Return the seconds until the check is repeated: long after an OK result, short after any other."""
-    return REPEAT_SECONDS if check.result is Result.OK else RETRY_SECONDS
+def _next_time(check: Check) -> float:
+    """Return when the check is repeated, on Trio's clock: late after an OK result, soon after any other."""
+    return trio.current_time() + (REPEAT_SECONDS if check.result is Result.OK else RETRY_SECONDS)
 
 
 def _is_direct(config: Config) -> bool:

@@ -2,12 +2,12 @@
 
 import errno
 import os
-from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from ipaddress import IPv4Address
 from pathlib import Path
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.admin.doctor import addresses, storage
 from provd.admin.doctor import dhcp as dhcp_checks
@@ -17,13 +17,13 @@ from provd.admin.doctor.inventory import check_inventory
 from provd.admin.doctor.ports import Port, Transport
 from provd.admin.doctor.runner import DoctorProbe, run
 from provd.baremetal.pxe import interfaces
+from provd.baremetal.pxe.boot_servers import find_address, read_loaders
 from provd.baremetal.pxe.dhcp import probe
 from provd.baremetal.pxe.dhcp.reservation import PortReservation
-from provd.baremetal.pxe.ipxe.loaders import load_loaders
+from provd.baremetal.pxe.ipxe.loaders import Loaders
 from provd.config.first_start import unconfirmed_network
-from provd.config.provisioning import Config
-from provd.domain.checks import Check, blocked, ok, unknown, warning
-from provd.domain.errors import ConfigError
+from provd.config.provisioning import Config, PxeSection
+from provd.domain.checks import Check, Result, blocked, not_used, ok, unknown, warning
 from provd.system import clock
 from provd.system.threads import lane
 
@@ -41,7 +41,17 @@ DHCP = 67
 BOOT_SERVER = 4011
 TFTP = 69
 
-NOT_USED = "Not used: pxe.enabled is false."
+NAMES: Mapping[str, str] = {
+    "Network": "interface",
+    "iPXE": "loaders",
+    "Image": "images",
+    "Disk": "disk",
+    "Clock": "clock",
+    "Public URL": "server.public_url",
+    "Cluster": "cluster",
+    "Inventory": "inventory",
+}
+"""The doctor's name for each check that it shares with the readiness list."""
 
 
 @frozen(kw_only=True)
@@ -55,46 +65,44 @@ class Environment:
     """The process whose capabilities count: provd's, or else this one."""
     local: IPv4Address | None
     """provd's address on the provisioning network."""
-    images: storage.Images | None
 
 
 async def examine(
     config: Config,
     environ: Mapping[str, str],
     *,
-    images: storage.Images | None = None,
     listening: float | None = LISTENING,
-    in_daemon: bool = False,
-    more: Sequence[DoctorProbe] = (),
+    daemon_probes: Sequence[DoctorProbe] | None = None,
 ) -> list[Check]:
-    """Run all of the doctor's checks concurrently and return their results.
+    """Run the doctor's probes concurrently and return their results. Safe to cancel.
 
-    It is safe to cancel, and takes `REMOTE` seconds at most. `images` lists the installer images, in this
-    thread; without it they are not checked. `listening` is how many seconds to wait for replies to a DHCP
-    test packet; with None, none is sent. `in_daemon` says that this process is provd itself. `more` are
-    additional checks that need the daemon's parts.
+    `listening` is how many seconds to wait for replies to a DHCP test packet; with None, none is sent. The
+    daemon passes `daemon_probes`, and takes the checks in `NAMES` from its readiness list.
     """
-    environment = await in_thread(read_environment, config, images, in_daemon)
+    in_daemon = daemon_probes is not None
+    environment = await in_thread(read_environment, config, in_daemon)
     credentials_dir = environ.get("CREDENTIALS_DIRECTORY")
     brief = partial(DoctorProbe, seconds=BRIEF)
-    dhcp_seconds = BRIEF + (listening or 0)
+    remote = partial(DoctorProbe, seconds=REMOTE)
+    offline_probes = [
+        brief(name="interface", run=local(check_boot_setup, config)),
+        brief(name="disk", run=local(check_own_machine, config)),
+        remote(name="server.public_url", run=partial(check_public_url, environment)),
+        remote(name="cluster", run=partial(addresses.check_node, config.proxmox, clock.now())),
+    ]
     probes = [
-        brief(name="interface", run=local(check_interface, config)),
+        *(offline_probes if daemon_probes is None else daemon_probes),
+        brief(name="interface", run=local(boot_warnings, config.pxe)),
+        brief(name="disk", run=local(image_space_warning, config)),
         brief(name="ports", run=local(check_ports, environment)),
         brief(name="privileges", run=local(check_privileges, environment)),
         DoctorProbe(
             name=dhcp_checks.CHECK,
-            seconds=dhcp_seconds,
+            seconds=BRIEF + (listening or 0),
             run=partial(check_dhcp_servers, environment, listening),
         ),
-        brief(name="loaders", run=local(check_loaders, config)),
-        brief(name="images", run=partial(check_images, environment)),
-        brief(name="disk", run=partial(check_disk, environment)),
-        DoctorProbe(name="server.public_url", seconds=REMOTE, run=partial(check_public_url, environment)),
-        DoctorProbe(name="server.image_url", seconds=REMOTE, run=partial(check_image_url, environment)),
-        DoctorProbe(name="cluster", seconds=REMOTE, run=partial(check_cluster, config)),
-        DoctorProbe(name="inventory", seconds=REMOTE, run=partial(check_inventory, config, environ)),
-        brief(name="clock", run=local(check_own_clock)),
+        remote(name="server.image_url", run=partial(check_image_url, environment)),
+        remote(name="inventory", run=partial(check_inventory, config, environ)),
         brief(
             name="credentials",
             run=local(
@@ -103,12 +111,16 @@ async def examine(
                 Path(credentials_dir) if credentials_dir else None,
             ),
         ),
-        *more,
     ]
-    return await run(probes)
+    return with_doctor_names(await run(probes))
 
 
-def read_environment(config: Config, images: storage.Images | None, in_daemon: bool) -> Environment:
+def with_doctor_names(checks: Iterable[Check]) -> list[Check]:
+    """Return the checks under the names that the doctor shows."""
+    return [evolve(check, name=NAMES.get(check.name, check.name)) for check in checks]
+
+
+def read_environment(config: Config, in_daemon: bool) -> Environment:
     """Gather what the checks share: provd's process IDs, found by its lock file, and its LAN address."""
     locked = port_checks.lock_holders(config.paths.state_dir / "provd.lock")
     daemon = {os.getpid()} if in_daemon else set(locked)
@@ -117,7 +129,6 @@ def read_environment(config: Config, images: storage.Images | None, in_daemon: b
         daemon=daemon,
         pid=min(daemon, default=os.getpid()),
         local=own_address(config),
-        images=images,
     )
 
 
@@ -126,14 +137,8 @@ def own_address(config: Config) -> IPv4Address | None:
 
     `check_interface` reports that.
     """
-    name = config.pxe.interface
-    subnet = config.pxe.subnet
-    if name is None or subnet is None:
-        return None
-    try:
-        return interfaces.address_in(interfaces.find(name), subnet).ip
-    except ConfigError:
-        return None
+    address = find_address(config.pxe)[0] if config.pxe.interface and config.pxe.subnet else None
+    return address.ip if address is not None else None
 
 
 async def in_thread[T](function: Callable[..., T], *arguments: object) -> T:
@@ -154,20 +159,18 @@ def local(
 # --- this machine ---------------------------------------------------------------------------------
 
 
-def check_own_clock() -> Iterable[Check]:
-    """Check whether NTP synchronizes the clock of this machine."""
-    return [check_clock()]
+def check_boot_setup(config: Config) -> Iterator[Check]:
+    """Check the PXE interface and the boot loaders without the daemon, which alone knows the images."""
+    pxe = config.pxe
+    yield port_checks.check_interface(pxe) if config.network_confirmed else unconfirmed_network("Network")
+    yield check_loaders(pxe, read_loaders(pxe))
+    advice = "See the page Doctor on the dashboard."
+    yield unknown("Image", "Only the running provd knows the installer images.", advice=advice)
 
 
-def check_interface(config: Config) -> Iterable[Check]:
-    """Check that the network is confirmed and, if PXE boot is on, that its interface is up in the subnet."""
-    name = config.pxe.interface
-    subnet = config.pxe.subnet
-    if not config.network_confirmed:
-        return [unconfirmed_network("interface")]
-    if not config.pxe.enabled or name is None or subnet is None:
-        return [ok("interface", NOT_USED)]
-    return port_checks.check_interface(name, subnet)
+def check_own_machine(config: Config) -> Iterable[Check]:
+    """Check the disk and the clock of this machine without the daemon."""
+    return [storage.check_disk(config.paths.state_dir, config.paths.archives), check_clock()]
 
 
 def check_ports(environment: Environment) -> Iterable[Check]:
@@ -220,46 +223,36 @@ def check_privileges(environment: Environment) -> Iterable[Check]:
     return [port_checks.check_privileges(environment.pid, name, ports)]
 
 
-def check_loaders(config: Config) -> Iterable[Check]:
-    """Check that the iPXE boot loaders are installed, if PXE boot is on."""
-    check = "loaders"
-    if not config.pxe.enabled:
-        return [ok(check, NOT_USED)]
-    advice = "Correct pxe.loader_dir and pxe.loaders. For missing default builds, run `provd setup` as root."
-    try:
-        loaders = load_loaders(config.pxe.loader_dir, config.pxe.loaders)
-    except ConfigError as exc:
-        return [blocked(check, f"{exc}.", advice=advice)]
-    if not loaders.usual:
-        return [blocked(check, f"No iPXE build in {config.pxe.loader_dir}.", advice=advice)]
-    names = ", ".join(f"{loader.name} for {kind}" for kind, loader in loaders.usual.items())
-    replace = "If a machine does not boot, put a build from ipxe.org into pxe.loader_dir, and restart provd."
-    return [
-        ok(check, f"Available: {names}."),
-        *(warning(check, f"{problem}.", advice=replace) for problem in loaders.problems()),
-    ]
+def check_loaders(pxe: PxeSection, loaders: Loaders) -> Check:
+    """Check the iPXE boot loaders: blocked if one is missing, a warning if other builds replace bad ones."""
+    if not pxe.enabled:
+        return not_used("iPXE", "pxe.enabled is false.")
+    if missing := loaders.missing():
+        sentence = f"{'. '.join([*loaders.complaints, *missing])}."
+        return blocked("iPXE", sentence, advice="Correct this and restart provd.")
+    if loaders.complaints:
+        return warning("iPXE", f"{'. '.join(loaders.complaints)}.", advice="Other builds are used instead.")
+    return ok("iPXE", f"Available for {', '.join(sorted(loaders.usual))}.")
 
 
-async def check_images(environment: Environment) -> Iterable[Check]:
-    """Check that the installer images are complete. The result is unknown without a list of the images."""
-    if environment.images is None:
-        return [
-            unknown(
-                "images",
-                "Only the running provd knows the installer images.",
-                advice="See the page Doctor on the dashboard.",
-            )
-        ]
-    return await local(
-        storage.check_images, list(environment.images()), environment.config.proxmox.installer_url
-    )()
+def boot_warnings(pxe: PxeSection) -> Iterator[Check]:
+    """Yield warnings about what often works, but can explain a failed PXE boot: netmask and old iPXE."""
+    if not pxe.enabled:
+        return
+    name, subnet = pxe.lan
+    address, _, _ = find_address(pxe)
+    if address is not None and address.network != subnet:
+        advice = f"If the network is {address.network}, set pxe.subnet to it."
+        yield warning("Network", f"{name} has {address}, but pxe.subnet is {subnet}.", advice=advice)
+    advice = "If a machine does not boot, put a build from ipxe.org into pxe.loader_dir, and restart provd."
+    for problem in read_loaders(pxe).old_build_warnings():
+        yield warning("iPXE", f"{problem}.", advice=advice)
 
 
-async def check_disk(environment: Environment) -> Iterable[Check]:
-    """Check the free disk space for the state directory and the image directory."""
-    paths = environment.config.paths
-    known = list(environment.images()) if environment.images else []
-    return await local(storage.check_disk, [paths.state_dir, paths.images_dir], known, paths.archives)()
+def image_space_warning(config: Config) -> Iterable[Check]:
+    """Return a warning if another installer image would not fit, and otherwise nothing."""
+    check = storage.check_disk(config.paths.images_dir, config.paths.archives, storage.USUAL_IMAGE)
+    return [] if check.result is Result.OK else [check]
 
 
 # --- the network ----------------------------------------------------------------------------------
@@ -272,7 +265,7 @@ async def check_dhcp_servers(environment: Environment, seconds: float | None) ->
     """
     pxe = environment.config.pxe
     if not pxe.enabled or pxe.interface is None or pxe.subnet is None:
-        return [ok(dhcp_checks.CHECK, NOT_USED)]
+        return [not_used(dhcp_checks.CHECK, "pxe.enabled is false.")]
     if seconds is None:
         return [unknown(dhcp_checks.CHECK, "Skipped: no test packet was sent.")]
     nics = await in_thread(interfaces.interfaces)
@@ -326,8 +319,3 @@ async def check_image_url(environment: Environment) -> Iterable[Check]:
     return await addresses.check_url(
         "server.image_url", url, environment.local, running=running, health=False
     )
-
-
-async def check_cluster(config: Config) -> Iterable[Check]:
-    """Check the certificate and the clock of the configured cluster node."""
-    return await addresses.check_node(config.proxmox, clock.now())

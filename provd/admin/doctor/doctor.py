@@ -1,25 +1,25 @@
 """The doctor inside the daemon: allows one check run at a time, rate limited, and keeps the last report."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from functools import partial
 from ipaddress import IPv4Address, IPv4Network
 from urllib.parse import urlsplit
 
 import trio
-from attrs import evolve, frozen
+from attrs import frozen
 
-from provd.admin.doctor.checks import LISTENING, REMOTE, examine, in_thread, own_address
+from provd.admin.doctor.checks import LISTENING, REMOTE, examine, in_thread, own_address, with_doctor_names
 from provd.admin.doctor.power import check_power
 from provd.admin.doctor.router_snippets import BootServer, Snippet, snippets
 from provd.admin.doctor.runner import DoctorProbe
-from provd.admin.doctor.storage import Images
 from provd.baremetal.power.control import PowerControl
-from provd.baremetal.pxe.ipxe.loaders import Loaders, load_loaders
-from provd.config.provisioning import Config, ProxmoxSection
+from provd.baremetal.pxe.boot_servers import read_loaders
+from provd.baremetal.pxe.ipxe.loaders import Loaders
+from provd.config.provisioning import Config
 from provd.domain.baremetal.architectures import Architecture
 from provd.domain.checks import Check
-from provd.domain.errors import ConfigError, Conflict, Refused
+from provd.domain.errors import Conflict, Refused
 from provd.system import clock
 
 PAUSE = 10.0
@@ -47,12 +47,16 @@ class DoctorReport:
     at: datetime
     checks: Sequence[Check]
 
+    def including(self, checks: Iterable[Check]) -> DoctorReport:
+        """Return this report with current checks of the readiness list, under the doctor's names."""
+        return DoctorReport(self.at, [*with_doctor_names(checks), *self.checks])
+
 
 class Doctor:
-    """Runs the doctor's checks inside the daemon, and keeps the last report.
+    """Runs the doctor's probes inside the daemon, and keeps the last report.
 
-    `loader_url` returns the folder of the loaders for UEFI HTTP boot, or an empty text if there is none.
-    `cluster` returns the settings of the node that provd uses, which need not be in the configuration.
+    `updates` renew the stored results of the readiness list. `loader_url` returns the folder of the loaders
+    for UEFI HTTP boot, or an empty text if there is none.
     """
 
     def __init__(
@@ -60,18 +64,17 @@ class Doctor:
         config: Config,
         environ: Mapping[str, str],
         *,
-        images: Images | None = None,
+        updates: Sequence[DoctorProbe] = (),
         loaders: Loaders | None = None,
         loader_url: Callable[[], str] = str,
         power: PowerControl | None = None,
-        cluster: Callable[[], ProxmoxSection] | None = None,
     ) -> None:
-        self._cluster = cluster
         self.last: DoctorReport | None = None
+        """It lacks the checks of the readiness list: see `DoctorReport.including`."""
         self.busy = False
         self._config = config
         self._environ = environ
-        self._images = images
+        self._updates = updates
         self._loaders = loaders
         self._loader_url = loader_url
         self._more = (
@@ -114,10 +117,8 @@ class Doctor:
 
         `listening` is the seconds to wait for DHCP replies; with None, no test packet is sent.
         """
-        config = evolve(self._config, proxmox=self._cluster()) if self._cluster else self._config
-        checks = await examine(
-            config, self._environ, images=self._images, listening=listening, in_daemon=True, more=more
-        )
+        probes = [*self._updates, *more]
+        checks = await examine(self._config, self._environ, listening=listening, daemon_probes=probes)
         return DoctorReport(clock.now(), checks)
 
     async def snippets(self) -> Sequence[Snippet]:
@@ -147,10 +148,7 @@ def router_snippets(
 
 def files_of(config: Config, loaders: Loaders | None) -> Mapping[Architecture, str]:
     """Return the boot loader file name for each architecture, or the usual names if none is installed."""
-    try:
-        known = loaders or load_loaders(config.pxe.loader_dir, config.pxe.loaders)
-    except ConfigError:
-        return USUAL_FILES
+    known = loaders or read_loaders(config.pxe)
     return {kind: loader.name for kind, loader in known.usual.items()} or USUAL_FILES
 
 

@@ -4,7 +4,6 @@ import errno
 import socket
 from collections.abc import Collection, Iterator, Sequence
 from enum import StrEnum
-from ipaddress import IPv4Interface, IPv4Network
 from pathlib import Path
 
 import psutil
@@ -13,7 +12,8 @@ from attrs import evolve, frozen
 from provd.baremetal.pxe.dhcp.reservation import ABSENT, ADVICE
 from provd.baremetal.pxe.dhcp.sockets import bound_addresses
 from provd.baremetal.pxe.interfaces import address_in, find
-from provd.domain.checks import Check, Result, blocked, ok, warning
+from provd.config.provisioning import PxeSection
+from provd.domain.checks import Check, Result, blocked, not_used, ok, warning
 from provd.domain.errors import ConfigError
 from provd.system.installation import how_to_grant, in_docker
 
@@ -57,33 +57,26 @@ class PortOwner:
 # --- interface ------------------------------------------------------------------------------------
 
 
-def lan_address(name: str, subnet: IPv4Network) -> IPv4Interface | Check:
-    """Return the interface's address in `subnet`, or a blocked check if it has none or is missing or down."""
+def check_interface(pxe: PxeSection, trouble: str = "") -> Check:
+    """Check that the PXE interface is up with an address in its subnet.
+
+    `trouble` is why the running provd does not serve PXE boot.
+    """
+    if not pxe.enabled:
+        return not_used("Network", "pxe.enabled is false.")
+    name, subnet = pxe.lan
     try:
         interface = find(name)
         address = address_in(interface, subnet)
     except (ConfigError, OSError) as exc:
         advice = "Correct pxe.interface or pxe.subnet, or give the interface an address."
-        return blocked("interface", f"{exc}.", advice=advice)
+        return blocked("Network", f"{exc}.", advice=advice)
     if not interface.up:
         advice = f"Check its cable, or run `ip link set {name} up`."
-        return blocked("interface", f"{name} is down or has no carrier.", advice=advice)
-    return address
-
-
-def check_interface(name: str, subnet: IPv4Network) -> Iterator[Check]:
-    """Check that the interface is up with an address in `subnet`, and warn if its netmask differs."""
-    address = lan_address(name, subnet)
-    if isinstance(address, Check):
-        yield address
-        return
-    yield ok("interface", f"{name} is up with address {address}.")
-    if address.network != subnet:
-        yield warning(
-            "interface",
-            f"{name} has {address}, but pxe.subnet is {subnet}.",
-            advice=f"If the network is {address.network}, set pxe.subnet to it.",
-        )
+        return blocked("Network", f"{name} is down or has no carrier.", advice=advice)
+    if trouble:
+        return blocked("Network", f"PXE boot is off: {trouble}.", advice="provd keeps trying.")
+    return ok("Network", f"PXE boot in {subnet} uses {address.ip} on {name}.")
 
 
 # --- ports ----------------------------------------------------------------------------------------

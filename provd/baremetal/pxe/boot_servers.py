@@ -140,10 +140,7 @@ def open_network_boot(config: Config) -> NetworkBoot:
     pxe = config.pxe
     loaders = Loaders(directory=pxe.loader_dir, by_name={}, usual={})
     if pxe.enabled:
-        try:
-            loaders = load_loaders(pxe.loader_dir, pxe.loaders)
-        except ConfigError as exc:
-            loaders = evolve(loaders, complaints=(str(exc),))
+        loaders = read_loaders(pxe)
         for sentence in loaders.problems():
             log.warning("%s", sentence)
     return NetworkBoot(
@@ -154,6 +151,14 @@ def open_network_boot(config: Config) -> NetworkBoot:
         recorder=PacketRecorder(),
         reservation=PortReservation(config.paths.state_dir),
     )
+
+
+def read_loaders(pxe: PxeSection) -> Loaders:
+    """Read the configured boot loaders. If that fails, there are none, and `complaints` has the reason."""
+    try:
+        return load_loaders(pxe.loader_dir, pxe.loaders)
+    except ConfigError as exc:
+        return Loaders(directory=pxe.loader_dir, by_name={}, usual={}, complaints=(str(exc),))
 
 
 def find_address(pxe: PxeSection) -> tuple[IPv4Interface | None, int, str]:

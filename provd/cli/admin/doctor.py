@@ -18,7 +18,7 @@ lazy from provd.cli import offline
 lazy from provd.domain.checks import checks_view
 
 REPORT_SECONDS = 60.0
-"""The read timeout for a fault report. The doctor's checks take up to 20 seconds."""
+"""The read timeout for a fault report. The doctor's checks take about 20 seconds at most."""
 
 
 @click.command()

@@ -1,6 +1,6 @@
 """The doctor page and its API."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Annotated, TypedDict
 
 import attrs
@@ -8,7 +8,7 @@ from quart import Blueprint, Response
 
 from provd.admin.doctor.doctor import Doctor, DoctorReport, TooSoon
 from provd.admin.doctor.router_snippets import Snippet
-from provd.domain.checks import CheckView, checks_view, healthy
+from provd.domain.checks import Check, CheckView, checks_view, healthy
 from provd.monitoring.notifications.notifier import Notifier
 from provd.web.http.endpoints import endpoint
 from provd.web.http.errors import problem
@@ -32,15 +32,23 @@ class RouterList(TypedDict):
     routers: Sequence[Annotated[Mapping[str, str], Snippet]]
 
 
-def blueprint(doctor: Doctor, notifier: Notifier, pages: Pages) -> Blueprint:
-    """Return the routes of the doctor page, and of the API that runs the checks and shows their report."""
+def blueprint(
+    doctor: Doctor, notifier: Notifier, pages: Pages, shared: Callable[[], Sequence[Check]]
+) -> Blueprint:
+    """Return the routes of the doctor page, and of the API that runs the checks and shows their report.
+
+    `shared` returns the current results of the checks that the doctor shares with the readiness list.
+    """
     routes = Blueprint("doctor", __name__)
+
+    def last_report() -> ReportView:
+        return report_view(doctor.last and doctor.last.including(shared()))
 
     @routes.get("/api/doctor")
     @endpoint
     async def show_doctor() -> DoctorView:
         """Show the last doctor report."""
-        return {**report_view(doctor.last), "busy": doctor.busy}
+        return {**last_report(), "busy": doctor.busy}
 
     @routes.post("/api/doctor")
     @endpoint
@@ -50,12 +58,12 @@ def blueprint(doctor: Doctor, notifier: Notifier, pages: Pages) -> Blueprint:
         Status 429 if the last check was just now.
         """
         try:
-            report = await doctor.examine()
+            await doctor.examine()
         except TooSoon as exc:
             response = problem(429, detail=str(exc))
             response.headers["Retry-After"] = str(exc.seconds)
             return response
-        return {**report_view(report), "busy": doctor.busy}
+        return {**last_report(), "busy": doctor.busy}
 
     @routes.get("/api/doctor/routers")
     @endpoint
@@ -67,7 +75,7 @@ def blueprint(doctor: Doctor, notifier: Notifier, pages: Pages) -> Blueprint:
     async def show_page() -> Response:
         page = pages.open("service/doctor.html")
         return page.draw(
-            report=report_view(doctor.last),
+            report=last_report(),
             busy=doctor.busy,
             routers=await doctor.snippets(),
             targets=targets_view(notifier),

@@ -1,6 +1,7 @@
-"""Health: whether provd itself works. Readiness: what else it needs to rebuild hosts.
+"""The list of provd's own checks: whether it works (health), and can rebuild hosts (readiness).
 
-These checks are cheap, so pages can repeat them every few seconds. The doctor contacts other machines.
+The status, the setup guide and the doctor show parts of it. These checks are cheap, so pages can repeat them
+every few seconds. For what needs the network, they read the last result, which a run of the doctor renews.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -10,10 +11,12 @@ from typing import TypedDict
 from attrs import evolve
 from quart import Blueprint
 
-from provd.admin.doctor.ports import lan_address
+from provd.admin.doctor.checks import check_loaders
+from provd.admin.doctor.ports import check_interface
 from provd.admin.settings import review
 from provd.baremetal.images.files import IMPORT_AGAIN
 from provd.baremetal.pxe.shim_authorities import describe_authorities
+from provd.cluster.monitor import FINGERPRINT
 from provd.config.provisioning import Unknown
 from provd.domain.background_jobs import JobVerdict
 from provd.domain.baremetal.boot_loaders import SHIM
@@ -117,41 +120,23 @@ def network(parts: Parts) -> Check:
 
 def interface(parts: Parts) -> Check:
     """Check that the PXE interface is up with an address in its subnet, and that PXE boot is being served."""
-    if not parts.config.pxe.enabled:
-        return not_used("Network", "pxe.enabled is false.")
-    name, subnet = parts.config.pxe.lan
-    address = lan_address(name, subnet)
-    if isinstance(address, Check):
-        return evolve(address, name="Network")
-    if parts.baremetal.boot.trouble:
-        return blocked(
-            "Network", f"PXE boot is off: {parts.baremetal.boot.trouble}.", advice="provd keeps trying."
-        )
-    return ok("Network", f"provd answers {subnet} from {address.ip} on {name}.")
+    return check_interface(parts.config.pxe, parts.baremetal.boot.trouble)
 
 
 def ports(parts: Parts) -> Check:
-    """Return an OK check that lists provd's ports. The daemon runs only while all of them are open."""
+    """Return an OK check that lists provd's open ports. `interface` reports why those of PXE boot are not."""
     server = parts.config.server
     served = [f"HTTP on {server.listen}", f"images on {server.image_listen}"]
     if parts.config.https.listen:
         served.append(f"HTTPS on {parts.config.https.listen}")
-    if parts.config.pxe.enabled:
+    if parts.config.pxe.enabled and not parts.baremetal.boot.trouble:
         served += ["DHCP on 67 and 4011", "TFTP on 69"]
     return ok("Ports", f"Open: {', '.join(served)}.")
 
 
 def loaders(parts: Parts) -> Check:
-    """Check the iPXE boot loaders: blocked if one is missing, a warning if other builds replace bad ones."""
-    known = parts.baremetal.boot.loaders
-    if not parts.config.pxe.enabled:
-        return not_used("iPXE", "pxe.enabled is false.")
-    if missing := known.missing():
-        sentence = f"{'. '.join([*known.complaints, *missing])}."
-        return blocked("iPXE", sentence, advice="Correct this and restart provd.")
-    if known.complaints:
-        return warning("iPXE", f"{'. '.join(known.complaints)}.", advice="Other builds are used instead.")
-    return ok("iPXE", f"Available for {', '.join(sorted(known.usual))}.")
+    """Check the iPXE boot loaders that provd has read at its start."""
+    return check_loaders(parts.config.pxe, parts.baremetal.boot.loaders)
 
 
 def secure_boot(parts: Parts) -> Check:
@@ -178,17 +163,21 @@ def secure_boot(parts: Parts) -> Check:
 def image(parts: Parts) -> Check:
     """Check that the product of every server type has an intact default installer image.
 
-    No image is needed if hosts download the installer from `proxmox.installer_url`.
+    Another damaged image is a warning. No image is needed if hosts download the installer from
+    `proxmox.installer_url`.
     """
     if elsewhere := parts.config.proxmox.installer_url:
         return ok("Image", f"Hosts download the installer from {elsewhere}.")
     products = {kind.product for kind in parts.server_types.current.values()} or {Product.PVE}
-    defaults = {image.product: image for image in parts.store.read(images.everything) if image.is_default}
+    known = parts.store.read(images.everything)
+    defaults = {image.product: image for image in known if image.is_default}
     if missing := ", ".join(sorted(product.label for product in products - defaults.keys())):
         return blocked("Image", f"No image of {missing} yet.", advice="Import an ISO on the page Images.")
     files = parts.baremetal.image_jobs.library.files
     if problems := [problem for product in sorted(products) if (problem := files.problem(defaults[product]))]:
         return blocked("Image", " ".join(problems), advice=IMPORT_AGAIN)
+    if problems := [problem for image in known if (problem := files.problem(image))]:
+        return warning("Image", " ".join(problems), advice=IMPORT_AGAIN)
     access = parts.baremetal.installer_access
     lacking = [image for image in defaults.values() if access.boot_mode(image) is BootMode.RELAY]
     if lacking and parts.store.read(access.find_live_image) is None:
@@ -221,6 +210,9 @@ def cluster(parts: Parts) -> Check:
     if last is not None and last.worst is not None:
         return evolve(last.worst, name="Cluster")
     if parts.proxmox.access.credentials.token is None and parts.proxmox.passwords.configured is None:
+        for check in last.checks if last is not None else ():
+            if check.name == FINGERPRINT and check.result is not Result.OK:
+                return evolve(check, name="Cluster")
         return ok("Cluster", f"provd checks {node} before each rebuild. Connect the cluster to monitor it.")
     seen = last.survey.cluster if last is not None and last.survey is not None else None
     if seen is None:
@@ -382,3 +374,8 @@ CHECKS: tuple[Callable[[Parts], Check | None], ...] = (
     machines,
 )
 """All readiness checks, which include the health checks."""
+
+
+def doctor_checks(parts: Parts) -> Sequence[Check]:
+    """Run the readiness checks that the doctor shows beside its own probes."""
+    return [check(parts) for check in (network, loaders, image, disk, clock, public_url, cluster, inventory)]

@@ -37,20 +37,12 @@ def causes(parts: Parts) -> Sequence[DiscoveryObstacle]:
 
     They come from the settings and the doctor's last report. Nothing is sent over the network.
     """
-    own = list(_causes_in_settings(parts))
-    checks = parts.admin.doctor.last.checks if parts.admin.doctor.last else ()
+    last = parts.admin.doctor.last
+    checks = last.including([readiness.loaders(parts), readiness.public_url(parts)]).checks if last else ()
     failed = most_urgent_first(
         check for check in checks if check.name in MEANINGS and check.result is not Result.OK
     )
-    # The settings give the current state of the interface.
-    return own + [
-        _cause_of_check(check) for check in failed if check.name != "interface" or _is_detail(parts, check)
-    ]
-
-
-def _is_detail(parts: Parts, check: Check) -> bool:
-    """Whether the doctor's interface check adds to the settings: network confirmed, and check not blocked."""
-    return parts.config.network_confirmed and check.result is not Result.BLOCKED
+    return [*_causes_in_settings(parts), *map(_cause_of_check, failed)]
 
 
 def _cause_of_check(check: Check) -> DiscoveryObstacle:

@@ -12,6 +12,7 @@ from provd.domain.text.secrets import Secret
 from provd.parts import Parts
 from provd.proxmox.credentials.files import credentials_dir
 from provd.store.database import now
+from provd.web.admin.readiness import doctor_checks
 from provd.web.fault_report import FILE_NAME
 from provd.web.fault_report.public import write_public_report
 from provd.web.fault_report.report import Daemon, ReportSources, write_report
@@ -68,7 +69,7 @@ async def _sources(parts: Parts) -> ReportSources:
     return ReportSources(
         config=parts.config,
         database=parts.store.path,
-        doctor=doctor,
+        doctor=doctor.including(doctor_checks(parts)),
         daemon=daemon,
         seal=parts.seal,
         credentials=credentials_dir(parts.admin.settings.layers.environ),

@@ -158,7 +158,7 @@ async def test_without_credentials(tmp_path: Path) -> None:
         assert outdated.result is Result.BLOCKED
         named = outdated.message.split()[-1].rstrip(".")
         assert (await compared(join_fingerprint=named)).result is Result.OK
-        assert (await compared(api_port=free_port())).result is Result.WARNING
+        assert (await compared(api_port=free_port())).result is Result.BLOCKED
 
 
 # --- SSH -------------------------------------------------------------------------------------------

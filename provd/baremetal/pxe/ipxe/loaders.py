@@ -205,7 +205,7 @@ class Loaders:
 
     def problems(self) -> tuple[str, ...]:
         """Return warnings for the operator about unusable, missing and old iPXE builds."""
-        return *self.complaints, *self.missing(), *self._old_build_warnings()
+        return *self.complaints, *self.missing(), *self.old_build_warnings()
 
     def missing(self) -> tuple[str, ...]:
         """Return a warning if BIOS or UEFI x64 machines cannot boot, because they have no iPXE build."""
@@ -217,7 +217,7 @@ class Loaders:
             "from the network. Run `provd setup` as root, or set pxe.loader_dir",
         )
 
-    def _old_build_warnings(self) -> Iterator[str]:
+    def old_build_warnings(self) -> Iterator[str]:
         """Yield a warning for each default UEFI build that has no version, or loads only one initrd."""
         for architecture, loader in self.usual.items():
             if architecture is Architecture.BIOS or loader.is_shim:

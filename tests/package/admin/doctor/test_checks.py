@@ -39,9 +39,8 @@ from provd.admin.doctor import checks as doctor_checks
 from provd.admin.doctor import ports as port_checks
 from provd.admin.doctor.ports import Port, PortOwner, Transport
 from provd.admin.doctor.runner import DoctorProbe, run
-from provd.admin.doctor.storage import KnownImage
 from provd.baremetal.pxe.dhcp.probe import DhcpOffer, DhcpServer
-from provd.config.provisioning import CredentialsSection, ProxmoxSection
+from provd.config.provisioning import CredentialsSection, ProxmoxSection, PxeSection
 from provd.domain.baremetal.architectures import FIRMWARES
 from provd.domain.checks import Check, Result, blocked, healthy, ok, warning
 from provd.domain.text.secrets import Secret
@@ -259,17 +258,20 @@ def without_privileges() -> dict[str, Any]:
     return {"user": 65534} if os.geteuid() == 0 else {}
 
 
-def test_a_missing_interface_or_a_wrong_subnet_is_a_problem() -> None:
+def test_a_missing_interface_or_a_wrong_subnet_is_a_problem(tmp_path: Path) -> None:
     """With the available ones, and advice."""
-    missing = only(port_checks.check_interface("nope0", SUBNET), Result.BLOCKED)
+
+    def pxe(name: str, subnet: str) -> PxeSection:
+        return PxeSection(interface=name, subnet=IPv4Network(subnet), loader_dir=tmp_path)
+
+    missing = only([port_checks.check_interface(pxe("nope0", str(SUBNET)))], Result.BLOCKED)
     assert "nope0" in missing.message
     assert "pxe.interface" in missing.advice
-    assert (
-        "203.0.113.0/24"
-        in only(port_checks.check_interface("lo", IPv4Network("203.0.113.0/24")), Result.BLOCKED).message
-    )
-    assert results(port_checks.check_interface("lo", IPv4Network("127.0.0.0/8"))) == [Result.OK]
-    assert only(port_checks.check_interface("lo", IPv4Network("127.0.0.0/16")), Result.WARNING)
+    elsewhere = only([port_checks.check_interface(pxe("lo", "203.0.113.0/24"))], Result.BLOCKED)
+    assert "203.0.113.0/24" in elsewhere.message
+    assert port_checks.check_interface(pxe("lo", "127.0.0.0/8")).result is Result.OK
+    assert list(doctor_checks.boot_warnings(pxe("lo", "127.0.0.0/8"))) == []
+    assert only(doctor_checks.boot_warnings(pxe("lo", "127.0.0.0/16")), Result.WARNING)
 
 
 @pytest.mark.parametrize(
@@ -290,43 +292,20 @@ def test_time_synchronization(
 # --- files ----------------------------------------------------------------------------------------
 
 
-def image_in(folder: Path, *, default: bool = True, size: int | None = 5) -> KnownImage:
-    (folder / "proxmox.iso").write_bytes(b"12345")
-    return KnownImage(name="pve-9", default=default, files={folder / "proxmox.iso": size})
-
-
-def test_image_findings(tmp_path: Path) -> None:
-    """No image, no default, a damaged one (with the file name), or OK."""
-    whole = image_in(tmp_path)
-    assert only(storage.check_images([], ""), Result.BLOCKED)
-    assert results(storage.check_images([whole], "")) == [Result.OK]
-    assert only(storage.check_images([evolve(whole, default=False)], ""), Result.WARNING)
-    damaged = only(
-        storage.check_images([evolve(whole, files={tmp_path / "proxmox.iso": 6})], ""), Result.BLOCKED
-    )
-    assert "proxmox.iso" in damaged.message
-    gone = only(storage.check_images([evolve(whole, files={tmp_path / "vmlinuz": None})], ""), Result.BLOCKED)
-    assert "vmlinuz" in gone.message
-
-
-def test_skips_images_on_another_web_server(tmp_path: Path) -> None:
-    """They are not on this machine."""
-    assert results(storage.check_images([], "http://192.168.1.5/pve")) == [Result.OK]
-
-
 def test_warns_about_low_disk_space(tmp_path: Path) -> None:
-    """Once per disk. For a missing directory, the parent counts."""
-    places = [tmp_path / "state", tmp_path / "state" / "images"]
+    """For a missing directory, the parent counts."""
+    check = partial(storage.check_disk, tmp_path / "state" / "images", tmp_path / "archives.db")
     free = psutil.disk_usage(str(tmp_path)).free
-    if free > 2 * storage.GIB:
-        assert results(storage.check_disk(places, [], tmp_path / "archives.db")) == [Result.OK]
-    huge = KnownImage(name="x", default=True, files={tmp_path / "iso": free * 2})
-    assert results(storage.check_disk(places, [huge], tmp_path / "archives.db")) == [Result.WARNING]
+    if free > storage.USUAL_IMAGE:
+        assert check(storage.USUAL_IMAGE).result is Result.OK
+    assert check(free * 2).result is Result.WARNING
 
 
 def test_checks_the_disk_of_a_directory_that_it_cannot_see(tmp_path: Path) -> None:
     """As an ordinary user. Root can see all, so the test uses a name that is too long."""
-    assert len(list(storage.check_disk([tmp_path / ("x" * 300)], [], tmp_path / "archives.db"))) == 1
+    assert (
+        f"under {tmp_path}." in storage.check_disk(tmp_path / ("x" * 300), tmp_path / "archives.db").message
+    )
 
 
 def test_a_readable_password_file_is_a_problem(tmp_path: Path) -> None:

@@ -64,7 +64,7 @@ def app(config: Config, store: Store, doctor: Doctor) -> QuartTrio:
 
     notifier = Notifier(AppState(store, ChangeSignal()), (), config.dashboard_url)
     types = ServerTypes(config.paths.server_types)
-    app.register_blueprint(pages.blueprint(doctor, notifier, Pages(types, store)))
+    app.register_blueprint(pages.blueprint(doctor, notifier, Pages(types, store), list))
     return app
 
 

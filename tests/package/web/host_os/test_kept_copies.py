@@ -8,7 +8,7 @@ import trio
 from click.testing import CliRunner
 
 from package.web.page_lab import app_of, get, host_in
-from provd.admin.doctor.storage import KnownImage, check_disk
+from provd.admin.doctor.storage import check_disk
 from provd.cli.client import Client
 from provd.cli.host_os.saved_files import files
 from provd.domain.hosts import Mac
@@ -71,10 +71,9 @@ async def test_refuses_to_delete_an_archive_of_a_busy_host(parts, host, command)
 
 async def test_the_disk_check_names_the_deletion_while_there_is_an_archive(parts, host, command):
     paths = parts.config.paths
-    huge = KnownImage(name="huge", default=True, files={paths.state_dir: 1 << 60})
-    [before] = check_disk([paths.state_dir], [huge], paths.archives)
+    before = check_disk(paths.state_dir, paths.archives, 1 << 60)
     await command("--delete", "archive-1", "-y")
-    [after] = check_disk([paths.state_dir], [huge], paths.archives)
+    after = check_disk(paths.state_dir, paths.archives, 1 << 60)
     assert "provd host files --delete" in before.advice
     assert "provd host files" not in after.advice
 
