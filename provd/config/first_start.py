@@ -12,7 +12,7 @@ def unconfirmed_network(name: str) -> Check:
         "PXE boot is off until an administrator confirms the network.",
         advice="Confirm it on the page Settings, or with `provd settings confirm-network`.",
     )
-    return evolve(check, href="/settings#network")
+    return evolve(check, href="/settings#network", is_setup_step=True)
 
 
 def no_root_password(name: str) -> Check:
@@ -22,4 +22,4 @@ def no_root_password(name: str) -> Check:
         "No root password is set for new hosts.",
         advice="Set one on the page Settings, or with `provd settings root-password`.",
     )
-    return evolve(check, href="/settings#root-password")
+    return evolve(check, href="/settings#root-password", is_setup_step=True)

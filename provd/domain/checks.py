@@ -43,6 +43,8 @@ class Check:
     """Whether the check only repeats what the operator has asked for. A confirmation collapses it."""
     is_used: bool = True
     """False if the check is about a feature that is off."""
+    is_setup_step: bool = False
+    """Whether it only fails because a step of the setup guide is still to do."""
 
     @property
     def blocks(self) -> bool:

@@ -8,6 +8,7 @@ from attrs import frozen
 from quart import Blueprint
 
 from provd.baremetal.images.jobs import JobKind
+from provd.domain.checks import Check
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
@@ -18,6 +19,7 @@ from provd.store.admin import first_steps as guide
 from provd.store.admin.first_steps import Guide
 from provd.store.baremetal import inspections
 from provd.store.database import Db
+from provd.web.admin import readiness
 from provd.web.http.endpoints import endpoint
 
 RECENT_OPERATIONS = 50
@@ -48,14 +50,6 @@ IMPORT = ("Import the nodes of your cluster", "provd cluster import")
 """The texts of the cluster step if provd has access to a cluster, but no hosts."""
 CONNECT = ("Connect your cluster", "provd cluster connect")
 """The texts of the cluster step if the configuration names a cluster, but provd has no access or hosts."""
-
-CHECKS: Mapping[FirstStep, str] = {
-    FirstStep.NETWORK: "Network",
-    FirstStep.ROOT_PASSWORD: "Root password",
-    FirstStep.IMAGE: "Image",
-    FirstStep.MACHINE: "Machines",
-}
-"""The name of the readiness check that only repeats each unfinished setup step."""
 
 
 class FirstStepView(TypedDict):
@@ -105,14 +99,13 @@ def blueprint(parts: Parts) -> Blueprint:
 
 def first_steps_view(parts: Parts) -> FirstStepsView:
     """Return the state of the setup guide as JSON: its steps, which are done, and the next one."""
-    config = parts.config
     access = parts.proxmox.access
     has_hosts = bool(parts.store.read_cached(hosts.everyone))
     done = {
-        FirstStep.NETWORK: parts.admin.settings.wanted.network_confirmed,
+        FirstStep.NETWORK: not readiness.network(parts).is_setup_step,
         FirstStep.CLUSTER: has_hosts if access.exists else access.created is not None,
-        FirstStep.ROOT_PASSWORD: config.credentials.root_password_hash is not None,
-        FirstStep.IMAGE: bool(config.proxmox.installer_url or parts.store.read_cached(images.everything)),
+        FirstStep.ROOT_PASSWORD: not readiness.root_password(parts).is_setup_step,
+        FirstStep.IMAGE: not readiness.image(parts).is_setup_step,
         FirstStep.MACHINE: has_hosts and parts.store.read_cached(_is_in_use),
         FirstStep.SELFTEST: any(image.proven_by for image in parts.store.read_cached(images.everything)),
     }
@@ -168,20 +161,10 @@ def _remaining_steps(
     return [step for step in shown if not step["done"] and not (skips and step["step"] is FirstStep.CLUSTER)]
 
 
-def postponed_checks(parts: Parts) -> Sequence[str]:
-    """Return the names of the readiness checks that only repeat a setup step that the operator has put off.
-
-    There are none while the full guide is open.
-    """
-    if parts.store.read_cached(guide.chosen) is Guide.OPEN:
-        return ()
-    return guided_checks(parts)
-
-
-def guided_checks(parts: Parts) -> Sequence[str]:
-    """Return the names of the readiness checks that only repeat an unfinished step of the setup guide."""
-    view = first_steps_view(parts)
-    return [CHECKS[step["step"]] for step in view["steps"] if not step["done"] and step["step"] in CHECKS]
+def without_postponed(parts: Parts, checks: Sequence[Check]) -> Sequence[Check]:
+    """Return the checks without the setup steps that the operator has put off by leaving the full guide."""
+    is_open = parts.store.read_cached(guide.chosen) is Guide.OPEN
+    return [check for check in checks if is_open or not check.is_setup_step]
 
 
 def _inspected_hosts(parts: Parts) -> Sequence[Host]:

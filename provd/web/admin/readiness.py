@@ -89,9 +89,14 @@ def blueprint(parts: Parts) -> Blueprint:
     return routes
 
 
+def run_checks(parts: Parts) -> Sequence[Check]:
+    """Run all readiness checks, and return the results of those that apply."""
+    return [found for check in CHECKS if (found := check(parts)) is not None]
+
+
 def readiness_view(parts: Parts) -> ReadinessView:
     """Run all readiness checks, and return them as JSON with a summary. provd is ready if all are OK."""
-    checks = [found for check in CHECKS if (found := check(parts)) is not None]
+    checks = run_checks(parts)
     missing = most_urgent_first(check for check in checks if check.result is not Result.OK)
     names = ", ".join(check.name for check in missing)
     return {
@@ -172,7 +177,8 @@ def image(parts: Parts) -> Check:
     known = parts.store.read(images.everything)
     defaults = {image.product: image for image in known if image.is_default}
     if missing := ", ".join(sorted(product.label for product in products - defaults.keys())):
-        return blocked("Image", f"No image of {missing} yet.", advice="Import an ISO on the page Images.")
+        advice = "Download an ISO on the page Images, or with `provd image download`."
+        return evolve(blocked("Image", f"No image of {missing} yet.", advice=advice), is_setup_step=not known)
     files = parts.baremetal.image_jobs.library.files
     if problems := [problem for product in sorted(products) if (problem := files.problem(defaults[product]))]:
         return blocked("Image", " ".join(problems), advice=IMPORT_AGAIN)
@@ -280,15 +286,15 @@ def machines(parts: Parts) -> Check:
     if known := parts.store.read(hosts.hostnames):
         return ok("Machines", f"{len(known)} registered.")
     if discovered := [seen for seen in parts.store.read(hosts.sightings) if not seen.ignored]:
-        return warning("Machines", f"{len(discovered)} discovered, none registered.", advice="Register one.")
-    if parts.config.pxe.unknown is Unknown.IGNORE:
+        sentence = f"{len(discovered)} discovered, none registered."
+        advice = "Register one."
+    elif parts.config.pxe.unknown is Unknown.IGNORE:
         sentence = "None registered, and none discovered because of pxe.unknown: ignore."
-        return warning("Machines", sentence, advice="Register one by its MAC address.")
-    return warning(
-        "Machines",
-        "None discovered yet.",
-        advice="Boot one from the network, or register it by its MAC address.",
-    )
+        advice = "Register one by its MAC address."
+    else:
+        sentence = "None discovered yet."
+        advice = "Boot one from the network, or register it by its MAC address."
+    return Check("Machines", Result.WARNING, sentence, advice=advice, is_setup_step=True)
 
 
 def public_url(parts: Parts) -> Check:

@@ -15,7 +15,7 @@ from provd.parts import Parts
 from provd.status.alerts import alerts_of, as_check
 from provd.store import hosts, operations
 from provd.system import systemd
-from provd.web.admin.first_steps import postponed_checks
+from provd.web.admin.first_steps import without_postponed
 from provd.web.admin.readiness import CHECKS, HEALTH
 from provd.web.http.endpoints import Unavailable, endpoint
 from provd.web.json_views import OperationView, operation_view
@@ -119,8 +119,7 @@ def status_view(parts: Parts) -> StatusView:
     """Return provd's status as JSON: version, problems and alerts, host counts, running work and forecast."""
     alerts = alerts_of(parts)
     shown = [alert.check for alert in alerts]
-    postponed = postponed_checks(parts)
-    own = [check for check in problems(parts) if check.name not in postponed]
+    own = without_postponed(parts, problems(parts))
     checks = most_urgent_first([*map(as_check, alerts), *(check for check in own if check not in shown)])
     rollout = rollout_view(parts)
     states = Counter(host.state for host in parts.store.read_cached(hosts.everyone))

@@ -8,8 +8,8 @@ from provd.domain.text.wording import counted
 from provd.parts import Parts
 from provd.provisioning.hosts.server_type import is_placeholder
 from provd.store import hosts
-from provd.web.admin.first_steps import FirstStep, guide_context, guided_checks, postponed_checks
-from provd.web.admin.readiness import readiness_view
+from provd.web.admin.first_steps import FirstStep, guide_context, without_postponed
+from provd.web.admin.readiness import readiness_check_view, run_checks
 from provd.web.baremetal.undiscovered import causes
 from provd.web.json_views import server_type_view, sighting_views
 from provd.web.rendering import Pages
@@ -32,11 +32,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         )
         views = await sighting_views(seen)
         discovered = [view for view in views if not view["ignored"]]
-        postponed = postponed_checks(parts)
-        guided = guided_checks(parts)
-        checks = [check for check in readiness_view(parts)["checks"] if check["name"] not in postponed]
-        faults = [check for check in checks if check["result"] != Result.OK and check["name"] not in guided]
-        blockers = [check for check in faults if check["result"] == Result.BLOCKED]
+        checks = without_postponed(parts, run_checks(parts))
+        faults = [check for check in checks if check.result is not Result.OK and not check.is_setup_step]
+        blockers = [readiness_check_view(check) for check in faults if check.result is Result.BLOCKED]
         reasons = causes(parts)
         prepares = guide["next"] in PREPARATION
         certain_cause = next((cause.title for cause in reasons if cause.is_certain), "")
@@ -55,7 +53,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             waits=not (discovered or prepares or certain_cause),
             discovered=discovered,
             ignored=[view for view in views if view["ignored"]],
-            checks=checks,
+            checks=[readiness_check_view(check) for check in checks],
             faults=faults,
             blockers=blockers,
             causes=reasons,

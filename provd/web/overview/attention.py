@@ -15,7 +15,6 @@ from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert
 from provd.monitoring.health.nodes import NodeReport
 from provd.parts import Parts
 from provd.web.admin import readiness
-from provd.web.admin.first_steps import guided_checks
 from provd.web.overview.guests import GuestState, NodeGuests
 
 MOST_GAPS = 3
@@ -113,14 +112,9 @@ def failed_check_rows(parts: Parts) -> Iterator[AlertRow]:
         readiness.image,
         readiness.example_values,
     )
-    faults = [
-        (probe, finding)
-        for probe in probes
-        if (finding := probe(parts)) is not None and finding.result is not Result.OK
-    ]
-    guided = guided_checks(parts) if faults else ()
-    for probe, check in faults:
-        if check.name not in guided:
+    for probe in probes:
+        check = probe(parts)
+        if check is not None and check.result is not Result.OK and not check.is_setup_step:
             yield AlertRow(
                 name=probe.__name__,
                 message=check.message,

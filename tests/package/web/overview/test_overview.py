@@ -25,7 +25,6 @@ from provd.store.monitoring import node_readings
 from provd.store.recovery import forecast
 from provd.store.updates import pending as updates
 from provd.web.navigation import counts
-from provd.web.overview import attention
 from provd.web.overview.answers import StatusTile, Tone
 from provd.web.overview.overview import overview_of
 from provd.web.updates import pending
@@ -310,10 +309,8 @@ async def test_a_page_works_out_each_answer_once(parts, monkeypatch, path):
         "url", "Another machine answers.", advice="Correct it."
     )
     monkeypatch.setattr(pending, "Pending", made := Mock(wraps=pending.Pending))
-    monkeypatch.setattr(attention, "guided_checks", guided := Mock(wraps=attention.guided_checks))
     assert "3 with updates" in Page(await html(parts, path)).text
     assert made.call_count == 1
-    assert guided.call_count == (path == "/")
 
 
 async def test_a_time_in_which_no_node_answered_is_no_outage(parts):
