@@ -109,6 +109,8 @@ class AppState:
         """Hosts that provd resets now, because they hang. They get no installer meanwhile."""
         self.starting: set[HostId] = set()
         """Hosts that provd may switch on or reset until they boot. Their disks are not erased meanwhile."""
+        self.inspected: dict[HostId, float] = {}
+        """When the live system of each inspected host has last asked whether to reboot, on Trio's clock."""
         self.blockers: dict[OperationId, str] = {}
         """The checks for which each operation waits now, if they do not end by themselves."""
         self.stalls: list[tuple[OperationId, str]] = []

@@ -5,6 +5,7 @@ provd tries one power driver after the other.
 """
 
 from contextlib import suppress
+from math import inf
 
 import trio
 from attrs import frozen
@@ -31,6 +32,8 @@ CONTACT_SECONDS = 5 * 60.0
 """How long to wait for the first contact. The firmware of a server can take minutes until it boots."""
 HANG_SECONDS = 3 * 60.0
 """How long to wait after a missing step: firmware and iPXE first try again by themselves."""
+INSPECTED_SECONDS = 15.0
+"""An inspected machine that has reported this recently still runs the live system, which asks every 5 s."""
 UNLOCK_SECONDS = (0.0, 3.0, 7.0)
 """The pauses before the attempts to set the boot device of a machine that was just switched off."""
 
@@ -61,12 +64,15 @@ class NetworkStart:
     async def _start(self, host_id: HostId) -> None:
         """Try each power driver to start the host for a PXE boot, until the machine contacts provd.
 
-        If the operation has already rebooted or switched the host, it first waits for that boot. If no driver
-        leads to a contact, it resets the machine once.
+        If the operation has already rebooted or switched the host, or an inspected machine reboots by
+        itself, it first waits for that boot. If no driver leads to a contact, it resets the machine once.
         """
         began = trio.current_time()
         host = self.app_state.host(host_id)
-        if self._was_logged(host, Event.HOST_RESTARTED, Event.HOST_POWER):  # also before a restart of provd
+        if reboots_itself := began - self.app_state.inspected.get(host_id, -inf) < INSPECTED_SECONDS:
+            await self.select_network_boot(host)
+        # The log also has what happened before a restart of provd.
+        if reboots_itself or self._was_logged(host, Event.HOST_RESTARTED, Event.HOST_POWER):
             with trio.move_on_after(CONTACT_SECONDS):
                 await self.boot_tracker.wait_for_contact(host.mac, began)
                 return

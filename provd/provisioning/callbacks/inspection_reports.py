@@ -8,6 +8,7 @@ import hmac
 from contextlib import suppress
 from datetime import timedelta
 
+import trio
 from attrs import evolve, frozen
 
 from provd.baremetal.images.installer_access import InstallerAccess
@@ -63,6 +64,7 @@ class InspectionReports:
         if (operation.outcome or operation.ending) not in (None, Outcome.DONE):
             raise MachineRefused(f"inspection {operation_id} has ended")
         info = parse_live_info(body)
+        self.app_state.inspected[host_id] = trio.current_time()
         if inspection.machine is None:
             self.wipe_reports.check_machine(host, info, address)
             if not operation.paused:
