@@ -313,17 +313,31 @@ def revive_standalone_node(machine: Machine) -> None:
     if own.joined or state.name is not None or own.hostname not in state.nodes:
         return
     if (machine.pve / authority).read_bytes() == (cluster.pve / authority).read_bytes():
-        _take_over_lab(cluster, machine)
-        with cluster.edit() as state:
-            state.nodes[own.hostname] = ClusterNode(
-                nodeid=0,
-                links={"0": own.ip},
-                online=True,
-                seen=True,
-                powered=True,
-                root=str(machine.root),
-                root_password=own.root_password,
-            )
+        _become_standalone_node(cluster, machine)
+
+
+def adopt_standalone_node(machine: Machine) -> None:
+    """Make a new system the node of a lab without a cluster or a running node. Only that one has users."""
+    cluster = cluster_of(machine)
+    state = cluster.read()
+    if not machine.read().joined and state.name is None and not any(n.online for n in state.nodes.values()):
+        _become_standalone_node(cluster, machine)
+
+
+def _become_standalone_node(cluster: Cluster, machine: Machine) -> None:
+    own = machine.read()
+    _take_over_lab(cluster, machine)
+    with cluster.edit() as state:
+        state.nodes[own.hostname] = ClusterNode(
+            nodeid=0,
+            links={"0": own.ip},
+            online=True,
+            seen=True,
+            powered=True,
+            root=str(machine.root),
+            root_password=own.root_password,
+        )
+        state.expected_votes = state.configured_votes
 
 
 def _take_over_lab(cluster: Cluster, machine: Machine) -> None:

@@ -7,7 +7,7 @@ import uuid
 
 from deploy.lab.cluster.node.machine import Machine
 from deploy.lab.cluster.node.tickets import Authority
-from deploy.lab.cluster.services import cluster_of
+from deploy.lab.cluster.services import adopt_standalone_node, cluster_of
 from deploy.lab.cluster.state import Account, ClusterState, Token
 from deploy.lab.runtime import true_time
 
@@ -19,6 +19,7 @@ ROLES = {
 
 
 def pveum(machine: Machine, words: list[str]) -> int:
+    adopt_standalone_node(machine)
     with cluster_of(machine).edit() as state:
         match words:
             case ["user", "list", "--output-format", "json"]:
