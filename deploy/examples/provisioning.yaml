@@ -50,7 +50,7 @@ pxe:
 
 proxmox:
   # A node of the cluster that new hosts join. Without this key and the next one, provd uses the cluster that you
-  # have connected or created with it. Without any cluster, hosts stay standalone.
+  # have connected or created with it. Without any cluster, it manages the first node that it installs.
   # `provd cluster connect` asks for its root password once. You then need none of the cluster files below.
   existing_node: 192.168.1.10
   # SHA-256 of that node's API certificate. On the node:

@@ -186,7 +186,7 @@ class ProxmoxSection:
 
     existing_node: Annotated[IPAddress, machine_address] | None = None
     """The address of a node of the cluster. None: provd uses the cluster that you have connected or created
-    with it. Without any cluster, hosts stay standalone.
+    with it. Without any cluster, it manages the first node that it installs.
     """
     join_fingerprint: Annotated[str, fingerprint] = ""
     """The SHA-256 fingerprint of that node's API certificate. Required with `existing_node`."""

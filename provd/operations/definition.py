@@ -34,6 +34,8 @@ class Definition:
 
     phases: Sequence[Phase]
     options: type[OperationOptions] = OperationOptions
+    before_plan: Callable[[Services, Change, Host, Any], None] = lambda *_: None
+    """Runs like `on_start`, but earlier, and saves what decides which steps are planned."""
     on_start: Callable[[Services, Change, Host, Operation, Any], None]
     """Runs in the transaction that locks the host, and gets an instance of `options`.
 

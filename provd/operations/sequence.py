@@ -124,6 +124,7 @@ class Sequencer:
         kind = self.registry.kinds[operation.kind]
         options = options or kind.options()
         assert isinstance(options, kind.options), f"a {operation.noun} has other options"
+        kind.before_plan(self.services, change, host, options)
         rows = kind.plan(self._situation(change.db, host, options))
         baselines.put(change.db, operation.id, host)
         kind.on_start(self.services, change, host, operation, options)
@@ -223,6 +224,7 @@ class Sequencer:
         return Situation(
             options=options,
             joins=self.services.access.joins(host, db),
+            is_single_node=self.services.access.first_node(db, host) == host,
             pinned=pinned is not None,
             continues_revival=pinned is not None and pinned.facts.revival is not None,
             unfinished=unfinished,

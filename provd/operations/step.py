@@ -16,6 +16,8 @@ class Situation:
     options: OperationOptions
     joins: bool
     """Whether the host is to be a node of the cluster."""
+    is_single_node: bool = False
+    """Whether provd has no cluster, and this host is the first node that it installs."""
     pinned: bool = False
     """Whether an earlier operation has pinned a configuration backup that is not restored yet."""
     unfinished: frozenset[str] = frozenset()

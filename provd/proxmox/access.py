@@ -19,6 +19,7 @@ from provd.domain.lifecycle import State
 from provd.domain.text.secrets import Secret
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.proxmox.credentials.files import ClusterCredentials
+from provd.store import hosts
 from provd.store.admin import accounts
 from provd.store.cluster import created_cluster, node_machines, own_access
 from provd.store.cluster.created_cluster import CreatedCluster
@@ -147,19 +148,41 @@ class ClusterAccess:
     def joins(self, host: Host, db: Db | None = None) -> bool:
         """Whether `host` is or is to be a node of the cluster. A transaction passes its `db`."""
         created = self.created if db is None else created_cluster.get(db)
-        clustered = self._config.proxmox.existing_node is not None or created is not None
+        is_open_to_host = created is not None and created.single_node in (None, host.id)
+        clustered = self._config.proxmox.existing_node is not None or is_open_to_host
         if not clustered or not self._server_types.is_standalone(host):
             return clustered
         # Options describe the next installation. They do not take a node out of its cluster.
         is_node = partial(node_machines.is_node, host=host)
         return self._store.read(is_node) if db is None else is_node(db)
 
+    @property
+    def single_node(self) -> HostId | None:
+        """The host that provd manages as a standalone node, because it has installed that one first."""
+        return created.single_node if (created := self.created) is not None else None
+
+    def first_node(self, db: Db, host: Host) -> Host | None:
+        """Return the first Proxmox VE node of a provd without a cluster: `host`, unless there is another.
+
+        None if the owner has named or connected a cluster, or has chosen that `host` joins none.
+        """
+        is_standalone = self._server_types.is_standalone
+        if self._config.proxmox.existing_node is not None or is_standalone(host):
+            return None
+        if (created := created_cluster.get(db)) is not None:
+            return hosts.get(db, created.single_node) if created.single_node is not None else None
+        others = (other for other in hosts.everyone(db) if other.id != host.id and not is_standalone(other))
+        return next((other for other in others if other.state not in (State.REGISTERED, State.FAILED)), host)
+
     def can_log_in(self, host: Host) -> bool:
         """Whether the host is a ready node, and provd has an SSH key for the cluster."""
         return host.state is State.READY and self.joins(host) and self.credentials.key is not None
 
     def creates(self, host: Host) -> bool:
-        """Whether `host` is the first node of a new cluster, and has not finished to create it."""
+        """Whether `host` is the first node of a new cluster, and has not finished to create it.
+
+        For the `single_node`, that stays true until it becomes a cluster.
+        """
         created = self.created
         return created is not None and created.first_host == host.id
 
@@ -187,7 +210,7 @@ class ClusterAccess:
         """Store a cluster with its SSH key, which is new unless `key` is given.
 
         `first_host` will create the cluster, and all other hosts join it. With None, the cluster exists
-        already.
+        already. Without a name, it is a standalone node.
         """
         sealed = self._seal.seal((key or KeyPair.generate(name)).seed, _KEY)
         row = CreatedCluster(name=name, first_host=first_host, sealed_key=sealed)
@@ -244,7 +267,7 @@ class ClusterAccess:
         credentials = ClusterCredentials(password=self.from_files.password)
         with suppress(StoreError):
             token = self._open_token(row.sealed_token, _TOKEN) if row.sealed_token is not None else None
-            comment = self.own_user if self._is_own(token) else f"provd for {row.name}"
+            comment = self.own_user if self._is_own(token) else f"provd for {row.name or 'this node'}"
             key = KeyPair(self._seal.open(row.sealed_key, _KEY), comment=comment)
             credentials = evolve(credentials, token=token, key=key)
         section = evolve(

@@ -88,6 +88,7 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: support_alerts(reports.values(), now()),
         lambda _: of_guests_in_maintenance(parts, reports),
         lambda _: _of_hosts(parts),
+        lambda _: _of_unmanaged_node(parts),
         lambda _: _of_rescued(parts),
         lambda _: read(of_missing_replicas),
         lambda _: parts.store.read(lambda db: list(of_guests_without_ha(db, reports))),
@@ -160,6 +161,24 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
             message = f"{names} of {host.hostname} {'does' if count == 1 else 'do'} not run."
             action = host_action(host, "Show the guests", "guests", "#guest-tasks")
             yield Alert(name="guests", message=message, action=action, host=host, grace=_TO_FINISH)
+
+
+def _of_unmanaged_node(parts: Parts) -> list[Alert]:
+    """Return an alert for the first ready Proxmox VE node, if provd manages none and plans no cluster."""
+    if parts.proxmox.access.exists or parts.proxmox.access.created is not None:
+        return []
+    return [
+        Alert(
+            name="unmanaged",
+            message=f"provd does not manage {host.hostname}, so it cannot update, back up or recover it.",
+            action=Action(label="Connect it", href="/cluster", command=f"provd cluster connect {host.ip}"),
+            host=host,
+            can_accept=True,
+            event=None,
+        )
+        for host in parts.store.read_cached(hosts.everyone)
+        if host.state is State.READY and host.ip is not None and not parts.server_types.is_standalone(host)
+    ][:1]
 
 
 def _what_is_left(db: Db, host: Host) -> str:

@@ -19,8 +19,11 @@ USER = "provd@pve"
 _CREATE = f"""\
 {TOKENS}r="${{PROVD_ROOT:-}}" key="$1"
 shift
-[ -e "$r/etc/pve/corosync.conf" ] || pvecm create "$@" >&2 || exit
-systemctl start corosync && pvecm updatecerts >&2 || exit
+if [ -n "$1" ]; then
+    [ -e "$r/etc/pve/corosync.conf" ] || pvecm create "$@" >&2 || exit
+    systemctl start corosync || exit
+fi
+pvecm updatecerts >&2 || exit
 {ADD_KEY}openssl x509 -noout -fingerprint -sha256 -in "$r/etc/pve/local/pve-ssl.pem" || exit
 add_token {USER} {TOKEN_ID}
 """
@@ -37,7 +40,7 @@ class NewCluster:
 def create_command(name: str, addresses: Sequence[IPAddress], key: KeyPair) -> str:
     """Return the shell command that creates the cluster, and installs `key` and a read-only API token.
 
-    `addresses` are those of the host's corosync links.
+    `addresses` are those of the host's corosync links. Without a name, the host stays standalone.
     """
     links = [word for number, address in enumerate(addresses) for word in (f"--link{number}", str(address))]
     return shell(_CREATE, key.public_line, name, *links)

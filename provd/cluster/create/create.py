@@ -2,6 +2,7 @@
 
 The host has just been installed, and provd can log in with the operation's temporary key. It leaves its own
 SSH key and an API token there, so that no one has to copy an address, a fingerprint or a password.
+If the plan has no name, that is all: the host stays a standalone node.
 """
 
 from collections.abc import Awaitable, Callable, Sequence
@@ -20,6 +21,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.context import OperationContext
 from provd.proxmox.ssh.host import HostSsh
 from provd.store import hosts
+from provd.store.cluster import nodes
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
 from provd.system.ssh.ssh_client import Session
@@ -70,7 +72,8 @@ class ClusterCreation:
 
     async def acquire_lock(self, context: OperationContext) -> None:
         """Take the membership lock, and mark the host `joining`. Other hosts wait until it is done."""
-        await begin_first_node(self.membership_lock, context, f"creating the cluster {self._name}")
+        message = f"creating the cluster {self._name}" if self._name else "connecting provd to the node"
+        await begin_first_node(self.membership_lock, context, message)
 
     async def run(self, context: OperationContext, ssh: HostSsh, links: Sequence[IPAddress] = ()) -> None:
         """Create the cluster on the host over SSH, store its token, and wait until it answers with quorum.
@@ -85,25 +88,30 @@ class ClusterCreation:
             """Run the script that creates the cluster, and return its fingerprint and token."""
             done = await session.run(create_command(self._name, (ssh.address, *links), key))
             if done.exit_status != 0:
-                raise JoinFailed(
-                    f"{context.operation.hostname} could not create the cluster: {done.last_lines}"
-                )
+                task = "create the cluster" if self._name else "give provd access"
+                raise JoinFailed(f"{context.operation.hostname} could not {task}: {done.last_lines}")
             return parse_created(done.stdout)
 
-        if not self.access.exists:
+        def save(change: Change) -> None:
+            """Store the access to the new system, and forget the nodes of any earlier one."""
+            self.access.set_created(change.db, ssh.address, new.fingerprint, new.token)
+            nodes.forget(change.db, [known.name for known in nodes.everyone(change.db)])
+
+        # A standalone node that is installed again without its old configuration has lost provd's access.
+        if not (self.access.exists and self._name):
             new = await ssh.run(context, create)
-            await context.app_state.change(
-                lambda change: self.access.set_created(change.db, ssh.address, new.fingerprint, new.token)
-            )
+            await context.app_state.change(save)
 
         async def find_problem() -> str | None:
             """Return why the host is not yet an online node of a cluster with quorum, or None."""
             return membership_problem(await self.admin.cluster(None), context.operation.hostname, ssh.address)
 
         await wait_until_ready(context, find_problem)
-        await context.report(
-            Event.CLUSTER_CREATED, f"created the cluster {self._name} with {context.operation.hostname}"
-        )
+        hostname = context.operation.hostname
+        if self._name:
+            await context.report(Event.CLUSTER_CREATED, f"created the cluster {self._name} with {hostname}")
+        else:
+            await context.report(Event.CLUSTER_CONNECTED, f"connected to the standalone node {hostname}")
 
     @property
     def _name(self) -> str:

@@ -75,7 +75,7 @@ async def _match(context: Context) -> str:
 
     If the versions cannot be compared, it raises `Incomplete`, or `UpdateFailed` if apt may have run.
     """
-    if context.services.access.creates(context.host):
+    if context.services.access.creates(context.host) and revival_of(context) is None:
         return Idle("it is the first node")
     context = await context.with_password()
     try:

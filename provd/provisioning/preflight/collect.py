@@ -182,6 +182,9 @@ class Preflight:
             planned = self._access.created
             if planned is not None and not planned.exists and self._access.joins(host):
                 new_cluster = planned.name
+            if self._access.single_node == host.id and isinstance(survey, Survey) and survey.guests == ():
+                # A rebuild of the only node needs this consent, which costs nothing without guests.
+                final_backup_plan = FinalBackupPlan.asked("", is_allowed=True)
             facts = evolve(
                 facts,
                 machine=machine.identity if machine is not None else None,
@@ -334,6 +337,7 @@ class Preflight:
             known_machine=identities.get(db, host_id).known,
             is_machine_confirmed=identities.get(db, host_id).confirmed,
             confirms_new_machines=self._config.identity is NewMachines.CONFIRM,
+            first_node=self._access.first_node(db, host),
             hardware=machine,
             survey=survey,
             away=Away.read(db),
@@ -421,9 +425,9 @@ class Preflight:
         """Read the state of the cluster, preferably through another node than the host.
 
         An isolated node only sees itself, so the host is asked only if no other node answers. Returns the
-        reason if nobody answers, and None if provd has no cluster.
+        reason if nobody answers, and None if provd has no cluster, or only another host as its single node.
         """
-        if not self._access.exists:
+        if not self._access.exists or self._access.single_node not in (None, host.id):
             return None
         survey = partial(self._survey, password, node_details=node_details)
         try:

@@ -89,6 +89,8 @@ class RebuildFacts(StopFacts):
     is_machine_confirmed: bool = False
     confirms_new_machines: bool = False
     """Whether the configuration lets only confirmed machines join."""
+    first_node: Host | None = None
+    """The only host that provd manages, or can manage, without a cluster. It can be this one."""
 
     timeouts: Mapping[str, str] = Factory(dict)
     """The message of each read that has reached `deadlines.read`, by node."""

@@ -10,6 +10,7 @@ from provd.baremetal.installer import memory
 from provd.baremetal.power.control import ACTION_NEEDED
 from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.cluster.leave import save_config
+from provd.config.provisioning import NewMachines
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.checks import Check
@@ -40,6 +41,27 @@ from provd.store.host_os import config_backup
 from provd.store.images import Image
 from provd.store.updates import pending
 from provd.system.installation import own_command
+
+
+def _plan_single_node(services: Services, change: Change, host: Host, options: RebuildOptions) -> None:
+    """Plan a cluster without a name if the host is provd's first node, so that provd gets access to it.
+
+    A machine that would have to wait for a confirmation is installed without that access.
+    """
+    db = change.db
+    is_trusted = options.trust_first_machine or services.config.identity is not NewMachines.CONFIRM
+    is_first = created_cluster.get(db) is None and services.access.first_node(db, host) == host
+    if is_first and (is_trusted or identities.get(db, host.id).confirmed):
+        services.access.plan(db, "", host.id)
+        created_cluster.set_subscription(db, False)
+
+
+def _fail(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    """Keep the temporary SSH key for a retry, and drop the plan for a single node that was not connected."""
+    temporary_key.keep_for_retry(services, change, host, operation)
+    planned = created_cluster.get(change.db)
+    if planned is not None and planned.single_node == host.id and not planned.exists:
+        created_cluster.forget(change.db)
 
 
 def _start(
@@ -252,10 +274,11 @@ def choose_image(change: Change, host: Host, operation: Operation, product: Prod
 REBUILD = Definition(
     phases=sequence.REBUILD,
     options=RebuildOptions,
+    before_plan=_plan_single_node,
     on_start=_start,
     on_run=_require_key_and_image,
     on_resume=_resume,
     on_success=_complete,
-    on_failure=temporary_key.keep_for_retry,
+    on_failure=_fail,
     explain=explain_failure,
 )

@@ -11,7 +11,7 @@ class CreatedCluster:
     name: str
     """Empty for a standalone node."""
     first_host: HostId | None
-    """The host that creates it. None: it has done so, or was removed."""
+    """The host that creates it. None: it has done so, or was removed. A standalone node keeps its host."""
     sealed_key: bytes
     """provd's SSH key for all nodes."""
     sealed_token: bytes | None = None
@@ -26,6 +26,11 @@ class CreatedCluster:
     def exists(self) -> bool:
         """Whether the cluster is there already, and not only planned."""
         return self.address is not None
+
+    @property
+    def single_node(self) -> HostId | None:
+        """The host that provd installs or has installed as its standalone node. No other host joins it."""
+        return None if self.name else self.first_host
 
 
 def get(db: Db) -> CreatedCluster | None:
@@ -53,7 +58,7 @@ def put(db: Db, cluster: CreatedCluster) -> None:
 
 
 def rename(db: Db, name: str) -> None:
-    db.execute("UPDATE created_cluster SET name = ?", (name,))
+    db.execute("UPDATE created_cluster SET name = ?, first_host = NULL", (name,))
 
 
 def set_subscription(db: Db, has_one: bool) -> None:
@@ -62,7 +67,7 @@ def set_subscription(db: Db, has_one: bool) -> None:
 
 def finish(db: Db, host_id: HostId) -> None:
     """Record that `host_id` has created the cluster, and is a node like the others from here on."""
-    db.execute("UPDATE created_cluster SET first_host = NULL WHERE first_host = ?", (host_id,))
+    db.execute("UPDATE created_cluster SET first_host = NULL WHERE first_host = ? AND name != ''", (host_id,))
 
 
 def forget(db: Db) -> None:

@@ -162,7 +162,7 @@ def cluster_view(parts: Parts) -> ClusterView:
 def planned_view(parts: Parts) -> PlannedView | None:
     """Return the cluster that provd is to create, or None if none is planned or it exists already."""
     planned = parts.proxmox.access.created
-    if planned is None or planned.exists:
+    if planned is None or planned.exists or not planned.name:
         return None
     first = parts.app_state.host(planned.first_host) if planned.first_host is not None else None
     return {

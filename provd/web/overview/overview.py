@@ -89,7 +89,9 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], alerts: Sequence[
     created = parts.proxmox.access.created
     is_checking = monitor.can_check and not (nodes and watch.history.is_watching(at))
     if created is not None and not created.exists:
-        state = StatusTile(Tone.BUSY, "The cluster waits for its first node")
+        state = StatusTile(
+            Tone.BUSY, f"{'The cluster' if created.name else 'provd'} waits for its first node"
+        )
     elif not monitor.can_check:
         state = StatusTile(Tone.UNKNOWN, "No cluster is connected")
     elif is_checking:

@@ -28,7 +28,7 @@ async def test_a_second_rebuild_starts_without_help(tmp_path):
         await machine.power_off()
         machine.force_boot_order = False
 
-        host = await rack.register(machine, options={"loader": "snponly.efi"})
+        host = await rack.register(machine, options={"loader": "snponly.efi", "cluster": "none"})
         operation = await rack.rebuild(host)
         await machine.power_on()
         assert (await rack.until_over(operation))["outcome"] == "done"

@@ -121,7 +121,7 @@ async def install_and_upgrade(engine: Engine, lab: VmLab) -> None:
     assert "Not published" in engine.publish(first)
 
     machine = lab.add_machine(Firmware.UEFI)
-    host = await lab.register(machine)
+    host = await lab.register(machine, options={"cluster": "none"})
     operation = await lab.rebuild(host)
     await machine.power_on()
     await machine.printed("installer: wipes")

@@ -107,13 +107,7 @@ async def test_a_host_joins_with_its_configured_node_id_and_links(tmp_path: Path
 
 async def test_without_a_cluster_every_host_is_standalone(tmp_path: Path) -> None:
     """Then no cluster password is needed."""
-    async with open_world(tmp_path) as world:
-
-        def no_cluster(document: Json) -> None:
-            del document["proxmox"]["existing_node"], document["proxmox"]["join_fingerprint"]
-            del document["credentials"]["cluster_password_file"]
-
-        world.configure(no_cluster)
+    async with open_world(tmp_path, nodes=0) as world:
         await world.start()
         host, _ = await rebuilt(world, world.machine())
         assert host["state"] == "ready"

@@ -272,10 +272,10 @@ def _on_cancel(context: Context) -> Iterator[str]:
         yield f"provd removes {host} from the cluster again. If that is impossible, the log has the commands."
 
 
-def _if_alone(title: str, situation: Situation) -> str:
-    """Return `title` if the host comes back standalone or as the only node, and so joins nothing."""
+def _if_alone(title: str, if_new: str, situation: Situation) -> str:
+    """Return `title` if the host comes back as the only node, or `if_new` if it is a new standalone node."""
     is_alone = is_only_node(situation) or is_last_node(situation) or situation.continues_revival
-    return title if is_alone else ""
+    return title if is_alone else if_new if situation.is_single_node else ""
 
 
 CONFIRM = Step(
@@ -284,14 +284,14 @@ CONFIRM = Step(
 WAIT_TO_JOIN = Step(
     name="wait_to_join",
     title="Wait until the cluster is ready",
-    other_title=partial(_if_alone, "Wait for other operations"),
+    other_title=partial(_if_alone, "Wait for other operations", "Wait for other operations"),
     do=_wait_to_join,
     when=CONFIRM.when,
 )
 JOIN = Step(
     name="join",
     title="Join the cluster",
-    other_title=partial(_if_alone, "Restore the Proxmox VE configuration"),
+    other_title=partial(_if_alone, "Restore the Proxmox VE configuration", "Connect provd to the node"),
     do=_join,
     is_irreversible=True,
     when=CONFIRM.when,
@@ -301,7 +301,7 @@ JOIN = Step(
 FINISH_JOIN = Step(
     name="finish_join",
     title="Clean up after the join",
-    other_title=partial(_if_alone, "Finish the restore"),
+    other_title=partial(_if_alone, "Finish the restore", "Finish the connection"),
     do=_finish,
     keeps_login=True,
     when=CONFIRM.when,

@@ -48,13 +48,13 @@ class NodeMachines:
     async def look_up(self, host: Host, survey: Survey | NoAnswer | None, password: Secret | None) -> Lookup:
         """Update the stored identities, and search them for the machine of `host`.
 
-        `survey` is a text if the cluster could not be read. With None, provd has no cluster, and the stored
-        nodes are marked as former ones.
+        `survey` is a text if the cluster could not be read. It is None if it was not asked. If provd has
+        no cluster, the stored nodes are marked as former ones.
         """
         unread: Mapping[str, str] = {}
         if isinstance(survey, Survey) and survey.cluster is not None:
             unread = await self.learn(survey.cluster, password)
-        elif survey is None and self.store.read(node_machines.current):
+        elif survey is None and not self.admin.has_cluster and self.store.read(node_machines.current):
             await self.store.write(node_machines.mark_all_former)
         current = self.store.read(node_machines.current)
         return Lookup(

@@ -63,7 +63,7 @@ def _unread(facts: RebuildFacts) -> Loss:
         advice = "Run `provd cluster check`, and check again."
     elif facts.choices.new_cluster:  # The creation of a cluster has no override.
         advice = f"Copy what you need, and erase it first: `provd host erase {facts.host.hostname}`."
-    elif facts.lookup.survey is None and facts.product is Product.PVE:
+    elif facts.lookup.survey is None and facts.product is Product.PVE and not facts.credentials.ssh_key:
         advice = f"To let provd read it, run `provd cluster connect` with its address. {ERASE_ANYWAY}"
     else:
         advice = f"provd reads only the nodes of its cluster. {ERASE_ANYWAY}"

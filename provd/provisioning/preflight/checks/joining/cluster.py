@@ -10,6 +10,7 @@ from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import CREATE_CLUSTER_FIRST, FIELDS, NOT_IN_CLUSTER, Survey
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoAnswer
+from provd.domain.hosts import Host
 from provd.domain.text.channels import use_option
 from provd.domain.text.wording import listed
 from provd.provisioning.preflight.facts import RebuildFacts
@@ -33,6 +34,9 @@ def reached(facts: RebuildFacts) -> Check:
             return ok("cluster", f"{facts.name} comes back as a standalone node.")
         case None if facts.choices.new_cluster:
             return ok("cluster", f"{facts.name} will be in the new cluster {facts.choices.new_cluster}.")
+        case None if facts.first_node is not None and not facts.choices.is_rehearsal:
+            is_first = facts.first_node.id == facts.host.id
+            return _of_first_node(facts) if is_first else _of_further_node(facts, facts.first_node)
         case None:
             return ok("cluster", f"{facts.name} does not join a cluster.")
         case NoAnswer(reason) if facts.restoration.is_last_node:
@@ -65,6 +69,39 @@ def reached(facts: RebuildFacts) -> Check:
             "Make the API of another node reachable (port 8006).",
         )
     return ok("cluster", f"The cluster {survey.cluster.name} responds.", evidence)
+
+
+def _of_first_node(facts: RebuildFacts) -> Check:
+    """Announce that provd manages its first node, or say how it can if it does not know the machine."""
+    name = facts.name
+    if facts.confirms_new_machines and not (facts.is_machine_confirmed or facts.choices.vouches_for_machine):
+        return warning(
+            "cluster",
+            f"provd does not know the machine of {name}, so it installs it, but does not manage it yet.",
+            advice="When it is ready, run `provd cluster connect` with its address. Or register its serial "
+            f"number first: `provd host edit {name} --serial NUMBER`.",
+        )
+    is_chosen = facts.profile.repositories or facts.profile.subscription_key
+    return warning(
+        "cluster",
+        f"provd manages {name} as a standalone node, and keeps an SSH key and an API token there."
+        + ("" if is_chosen else " It gets the repository no-subscription, unless its profile names another."),
+        advice="To install it without provd's access, give it the option `cluster: none`.",
+    )
+
+
+def _of_further_node(facts: RebuildFacts, first: Host) -> Check:
+    """Offer a cluster with the first node. Without one, the host is installed, but not managed."""
+    if facts.choices.is_addition:
+        return _of_standalone_node(facts, first.hostname)
+    connect = f"provd cluster connect {first.ip or 'ADDRESS'} --create-cluster NAME"
+    command = "provd cluster create NAME" if facts.credentials.ssh_key else connect
+    return warning(
+        "cluster",
+        f"{first.hostname} is in no cluster, so {facts.name} stays standalone, and provd does not manage it.",
+        advice=f"To manage both, run `{command}` once {first.hostname} is ready, and install {facts.name} "
+        "after that. To keep it standalone, give it the option `cluster: none`.",
+    )
 
 
 def _of_standalone_node(facts: RebuildFacts, node: str) -> Check:
