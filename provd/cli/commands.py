@@ -49,6 +49,7 @@ SOURCES = {
     "host saved-settings": "host_os.config_backup:snapshots",
     "host unfinished": "unfinished_steps:leftovers",
     "host repair": "unfinished_steps:repair",
+    "host retry": "unfinished_steps:retry",
     "host power": "baremetal.power:power",
     "host boot-once": "baremetal.power:boot_once",
     "host trust-bmc": "baremetal.power:trust_bmc",

@@ -63,6 +63,8 @@ class Draft[Plan: views.OperationPlanView]:
     """A request that has not started yet, and its plan."""
 
     anyway = "To start it anyway, use --force."
+    needs_yes = True
+    """False: a script can start it without `--yes`, but then confirms no disks for a pool."""
 
     def __init__(
         self, client: Client, path: str, request: Json, flags: Flags, *, returns: type[Plan]
@@ -73,17 +75,18 @@ class Draft[Plan: views.OperationPlanView]:
         self.flags = flags
         self._returns = returns
         self._plan: Plan | None = None
-        self._asked: set[tuple[str, str]] = set()
+        self._asked: set[tuple[str, str | int]] = set()
 
     @property
     def plan(self) -> Plan:
         """The dry run of the request as it is now. At a terminal, a wrong login in it is asked again."""
         if self._plan is None:
-            self._plan = retry_login(
-                self.request.get("onto", {}),
-                lambda: self.client.post(self.path, self.request, dry_run="true", returns=self._returns),
-            )
+            self._plan = retry_login(self.request.get("onto", {}), self.dry_run)
         return self._plan
+
+    def dry_run(self) -> Plan:
+        plan: Plan = self.client.post(self.path, self.request, dry_run="true", returns=self._returns)
+        return plan
 
     def answer(self, **fields: object) -> None:
         """Add fields to the request. That needs a new plan."""
@@ -131,7 +134,8 @@ class Draft[Plan: views.OperationPlanView]:
                 break
             self._asked.add(key)
             if (given := _ask(choice)) != choice["value"]:
-                self.answer(**{field: [*self.request.get(field, ()), item] if item else given})
+                value = choice["yes"] if given is True else given
+                self.answer(**{field: [*self.request.get(field, ()), item] if item else value})
         return self._plan is None
 
     def show(self, more: Mapping[str, Iterable[str]] = frozendict()) -> None:
@@ -154,6 +158,11 @@ class Draft[Plan: views.OperationPlanView]:
     def confirm(self) -> None:
         """Ask the question of the plan. Without one, or with `--yes`, the output still has its effect."""
         effect, question = self.plan["effect"], self.plan["question"]
+        if not (self.needs_yes or self.flags.yes or self.flags.asks):
+            if self.plan["as_shown"].get("pool_disks"):
+                self.plan["as_shown"] = {}
+                click.echo("Without --yes, this confirms no blank disks for a pool.", err=True)
+            return
         if effect and (self.flags.yes or not question):
             click.echo(effect, err=True)
         if question:
@@ -166,11 +175,17 @@ class Draft[Plan: views.OperationPlanView]:
         return self.client.post(self.path, request, returns=started)
 
 
+def with_text(plan: views.OperationPlanView) -> Json:
+    """Return a plan for `-o json`, with its changes and its effect as one text in the field `plan`."""
+    lines = [line for section in plan["changes"].values() for line in section]
+    return {**plan, "plan": "\n".join(filter(None, [*lines, plan["effect"]]))}
+
+
 def _ask(choice: views.PlanChoiceView) -> bool | str:
     default = choice["default"]
     if isinstance(default, bool):
         return click.confirm(choice["question"], default, err=True)
-    return choose(choice["question"], {default: "", **choice["options"]})
+    return choose(choice["question"], {str(default): "", **choice["options"]})
 
 
 def print_findings(plan: views.OperationPlanView, verbose: bool) -> None:
@@ -183,6 +198,8 @@ def print_findings(plan: views.OperationPlanView, verbose: bool) -> None:
         print_lists(plan["details"], err=True)
         if plan["steps"]:
             click.echo(click.wrap_text(f"Steps: {' → '.join(plan['steps'])}"), err=True)
+        return
+    if not plan["checks"]:
         return
     passed = sum(check["result"] == "ok" for check in plan["checks"])
     notes = sum(check["routine"] for check in plan["checks"])

@@ -27,7 +27,7 @@ def open_choices(plan: views.OperationPlanView, request: Json) -> list[views.Pla
         given = request.get(choice["field"])
         if choice["item"]:
             return choice["item"] not in (given or ())
-        return not given if choice["check"] else given is None
+        return not (given or choice["value"]) if choice["check"] else given is None
 
     return list(filter(is_open, plan["choices"]))
 
@@ -39,10 +39,13 @@ def open_consents(plan: views.OperationPlanView, request: Json) -> list[views.Pl
 
 def missing_options(plan: views.OperationPlanView, request: Json) -> list[str]:
     """Return the options for those consents. An option is named like its field, apart from `drain`."""
-    return [
-        f"--{'migrate-guests' if field == 'drain' else field.replace('_', '-')} {item}".strip()
-        for field, item in ((choice["field"], choice["item"]) for choice in open_consents(plan, request))
-    ]
+
+    def option(choice: views.PlanChoiceView) -> str:
+        name = "migrate-guests" if choice["field"] == "drain" else choice["field"].replace("_", "-")
+        value = choice["item"] or choice["yes"]
+        return f"--{name}" if value is True else f"--{name} {value}"
+
+    return list(map(option, open_consents(plan, request)))
 
 
 def to_go_on(options: Iterable[str], blockers: Iterable[str] = ()) -> str:

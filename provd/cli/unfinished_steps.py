@@ -1,4 +1,4 @@
-"""`provd host unfinished` and `provd host repair`: the steps that operations could not do or undo."""
+"""`provd host unfinished`, `repair` and `retry`: list and continue what has stopped on a host."""
 
 from urllib.parse import quote
 
@@ -6,13 +6,12 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client
-from provd.cli.errors import Failed, WrongUse
-from provd.cli.operations import finish, idle_host
+from provd.cli.confirmation import Draft, Flags, plan_options, with_text
+from provd.cli.errors import WrongUse
 from provd.cli.output import (
     host_argument,
-    operation_options,
     output_option,
-    print_dry_run,
+    password_option,
     print_json,
     print_table,
 )
@@ -44,36 +43,48 @@ def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> No
         )
     elif rows and unfinished["cannot_repair"]:
         click.echo(unfinished["cannot_repair"], err=True)
-    elif any("provd host apply-profile" not in message for _, message in rows):  # A repair confirms no disks.
+    elif rows:
         click.echo(f"To resolve this: provd host repair {found['hostname']}", err=True)
 
 
 @click.command()
 @host_argument
 @click.option("--mark-ready", is_flag=True, help="Only mark a failed host as ready, if it is an online node.")
-@operation_options
-@output_option
+@password_option
+@plan_options
 @click.pass_obj
-def repair(
-    client: Client, host: str, mark_ready: bool, dry_run: bool, waits: bool, yes: bool, output: str
-) -> None:
-    """Repeat the unfinished steps, and bring guests back."""
-    found = idle_host(client, host) if dry_run else client.host(host)
-    path = f"/api/hosts/{found['id']}"
-    if mark_ready and dry_run:
+def repair(client: Client, host: str, mark_ready: bool, password: str | None, flags: Flags) -> None:
+    """Continue what has stopped. Erases nothing.
+
+    It retries a failed join, or repeats the unfinished steps and brings guests back. It names them first, and
+    asks at a terminal.
+    """
+    if not mark_ready:
+        _go_on(client, host, password, flags)
+        return
+    if flags.dry_run:
         raise WrongUse("--mark-ready starts no operation, so use it without --dry-run")
-    if mark_ready:
-        ready = client.post(f"{path}/ready", {}, returns=views.HostView)
-        if output == "json":
-            print_json(ready)
-        click.echo(f"{found['hostname']} is marked as ready", err=True)
-    elif dry_run:
-        unfinished = client.get(f"{path}/leftovers", returns=views.LeftoverList)
-        if unfinished["cannot_repair"]:
-            raise Failed(unfinished["cannot_repair"])
-        steps = [f"- {step['message']}" for step in unfinished["leftovers"]]
-        if found["state"] == "failed":
-            steps.append("- Its rebuild has failed. provd verifies its old system, and marks it as ready.")
-        print_dry_run("\n".join(["This resolves:", *steps]), output)
-    else:
-        finish(client, client.post(f"{path}/repair", {}, returns=views.OperationView), waits, output)
+    ready = client.post(f"/api/hosts/{client.host(host)['id']}/ready", {}, returns=views.HostView)
+    if flags.output == "json":
+        print_json(ready)
+    click.echo(f"{ready['hostname']} is marked as ready", err=True)
+
+
+@click.command()
+@host_argument
+@password_option
+@plan_options
+@click.pass_obj
+def retry(client: Client, host: str, password: str | None, flags: Flags) -> None:
+    """Retry a failed join, without another installation.
+
+    It is another name for `provd host repair`.
+    """
+    _go_on(client, host, password, flags)
+
+
+def _go_on(client: Client, host: str, password: str | None, flags: Flags) -> None:
+    path = f"/api/hosts/{client.host(host)['id']}/repair"
+    draft = Draft(client, path, {"cluster_password": password}, flags, returns=views.OperationPlanView)
+    draft.needs_yes = False
+    draft.run_operation(with_text)

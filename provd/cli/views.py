@@ -41,7 +41,6 @@ if TYPE_CHECKING:
     from provd.web.baremetal.power import PowerResultView as PowerResultView
     from provd.web.baremetal.power import PowerView as PowerView
     from provd.web.cluster.cluster import ClusterView as ClusterView
-    from provd.web.cluster.cluster import NewClusterView as NewClusterView
     from provd.web.cluster.connection import DisconnectedView as DisconnectedView
     from provd.web.cluster.connection import FingerprintView as FingerprintView
     from provd.web.cluster.connection import ImportView as ImportView
@@ -61,7 +60,6 @@ if TYPE_CHECKING:
     from provd.web.hosts.api import PresentView as PresentView
     from provd.web.hosts.api import ServerTypeList as ServerTypeList
     from provd.web.hosts.api import SightingList as SightingList
-    from provd.web.hosts.checked_hosts import CheckedHosts as CheckedHosts
     from provd.web.hosts.declared_hosts import HostChangeView as HostChangeView
     from provd.web.hosts.declared_hosts import PlanView as PlanView
     from provd.web.hosts.host_views import DelayView as DelayView
@@ -93,6 +91,8 @@ if TYPE_CHECKING:
     from provd.web.provisioning.add import NetworkProposalView as NetworkProposalView
     from provd.web.provisioning.manual_install import JoinView as JoinView
     from provd.web.provisioning.manual_install import SystemFingerprintView as SystemFingerprintView
+    from provd.web.provisioning.rebuild import CheckedHosts as CheckedHosts
+    from provd.web.provisioning.rebuild import StartedHosts as StartedHosts
     from provd.web.provisioning.rehearsal import RehearsalCheckView as RehearsalCheckView
     from provd.web.provisioning.remove import RemovalView as RemovalView
     from provd.web.provisioning.selftest import SelftestCheckView as SelftestCheckView
@@ -106,6 +106,7 @@ if TYPE_CHECKING:
     from provd.web.provisioning.wipe import WipedDiskView as WipedDiskView
     from provd.web.recovery.failback import OldVolumeView as OldVolumeView
     from provd.web.recovery.failback import ReturningGuestView as ReturningGuestView
+    from provd.web.recovery.failback import ReturnPlanView as ReturnPlanView
     from provd.web.recovery.failback import ReturnView as ReturnView
     from provd.web.recovery.forecast_views import GapView as GapView
     from provd.web.recovery.forecast_views import NodeForecastView as NodeForecastView

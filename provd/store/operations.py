@@ -79,6 +79,11 @@ def busy(db: Db, host: Host) -> str | None:
     holder = active_on(db, host.id)
     if holder is None:
         return None
+    if holder.paused and holder.can_resume:
+        return (
+            f"{host.hostname} is busy: {holder.noun} {holder.id} is paused. Go on with "
+            f"`provd operation resume {holder.id}`, or cancel it"
+        )
     return (
         f"{host.hostname} is busy: {holder.noun} {holder.id} has been running since "
         f"{holder.started_at:%Y-%m-%d %H:%M:%S} UTC. Wait for it or cancel it first"

@@ -42,13 +42,14 @@ from provd.web.http.endpoints import Header, Media, endpoint
 from provd.web.json_views import activity_view, operation_view
 from provd.web.monitoring import health, heartbeat, notifications
 from provd.web.operations import api as operations_api
-from provd.web.operations import operation, unfinished_steps
+from provd.web.operations import operation, repair, unfinished_steps
 from provd.web.overview import page as all_hosts
 from provd.web.provisioning import (
     add,
     answer_preview,
     boot_progress,
     manual_install,
+    rebuild,
     rehearsal,
     remove,
     selftest,
@@ -166,7 +167,17 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(forecast.blueprint(parts))
     app.register_blueprint(schedule.blueprint(parts))
     app.register_blueprint(security.blueprint(parts.config, pages))
-    for page in (answer_preview, declared_hosts, unfinished_steps, readiness, status, system_disks, wipe):
+    for page in (
+        answer_preview,
+        declared_hosts,
+        unfinished_steps,
+        repair,
+        rebuild,
+        readiness,
+        status,
+        system_disks,
+        wipe,
+    ):
         app.register_blueprint(page.blueprint(parts))
     for page in (edit, health, inventory, profile, self_backup, remove, report_api, running_system):
         app.register_blueprint(page.blueprint(parts))

@@ -238,6 +238,7 @@ def environment() -> Environment:
         "prose": prose,
         "repair_label": repair_label,
         "version": version_of,
+        "zip": zip,
         "group": group,
         "place": place,
         "step": lambda state: f"step {REBUILD_STATES.index(state) + 1} of {len(REBUILD_STATES)}",

@@ -92,7 +92,8 @@ document.addEventListener("submit", async (event) => {
     clearPasswords(form);
   } catch (problem) {
     if (!(problem instanceof Problem)) console.error(problem);
-    refuse(form, problem);
+    showProblem(form, problem);
+    form.querySelector("[aria-invalid]")?.focus();
   } finally {
     setBusy(form, false);
   }
@@ -105,17 +106,11 @@ function setBusy(form, busy) {
   if (progress) progress.hidden = !busy;
 }
 
-// For a check while the form is open: shows a problem of the cluster's password at its field, or takes it away.
-export function showPasswordProblem(form, problem) {
-  if (problem?.field === "cluster_password") refuse(form, problem);
-  else if (form.elements.cluster_password?.hasAttribute("aria-invalid")) say(form, "");
-}
-
 // For a check while the form is open: shows the problem if it is about a field, and returns whether it is.
 // Without a problem, it takes the last one away.
 export function showAtField(form, problem) {
   const isAtField = Boolean(problem && canExplain(fieldNamed(form, problem.field)));
-  if (isAtField) refuse(form, problem);
+  if (isAtField) showProblem(form, problem);
   else say(form, "");
   return isAtField;
 }
@@ -129,7 +124,7 @@ function fieldNamed(form, path) {
 
 const canExplain = (field) => field?.matches("input:not([type=checkbox], [type=radio], [type=hidden]), select, textarea");
 
-function refuse(form, problem) {
+export function showProblem(form, problem) {
   if (!(problem instanceof Problem)) return say(form, "This page has an error. Reload it.");
   const errors = problem.errors.length ? problem.errors : [{ path: [problem.field], detail: problem.message }];
   const found = errors.map(({ path, detail }) => ({ field: fieldNamed(form, path.filter((name) => typeof name === "string").join(".")), detail }));
@@ -141,7 +136,6 @@ function refuse(form, problem) {
     field.setAttribute("aria-invalid", "true");
     if (canExplain(field)) explainAt(field, sentence(detail));
   }
-  form.querySelector("[aria-invalid]")?.focus();
 }
 
 // The message stays below the field until that is edited, or the form is sent or opened again.

@@ -4,6 +4,7 @@ import "../events/live.js";
 import "../hosts/downloads.js";
 import "../hosts/machines.js";
 import "./moved.js";
+import "./plan.js";
 import { wireCopying } from "./copy.js";
 import { toggleDrawer, wireDrawer } from "./drawer.js";
 import { wireDialogs } from "./forms.js";

@@ -46,22 +46,22 @@ function isBusy(element) {
 const isKept = (old, next) => old.matches("[data-keep]") && (old.id || next.matches("[data-keep]"))
   && old.dataset.keep === (next.dataset.keep ?? old.dataset.keep);
 
-const MORPH = {
+const morph = (element, next, stays = isReaders) => Idiomorph.morph(element, next, {
   callbacks: {
-    beforeNodeMorphed: (old, next) => !(old instanceof Element && (isKept(old, next) || isBusy(old))),
+    beforeNodeMorphed: (old, other) => !(old instanceof Element && (isKept(old, other) || (old !== element && isBusy(old)))),
     beforeNodeRemoved: (old) => !(old instanceof Element && old.matches(".field-problem")),
-    beforeAttributeUpdated: (name, element) => !isReaders(name, element),
+    beforeAttributeUpdated: (name, old) => !stays(name, old),
   },
-};
+});
 
 // The first element of HTML from provd.
 export const parse = (html) => new DOMParser().parseFromString(html, "text/html").body.firstElementChild;
 
-// Merges HTML from provd into `element`.
-export function merge(element, html) {
+// Merges HTML from provd into `element`. `stays` tells which attributes of an element are not changed.
+export function merge(element, html, stays) {
   const next = parse(html);
   tick(next);
-  Idiomorph.morph(element, next, MORPH);
+  morph(element, next, stays);
 }
 
 // Removes the blank lines between the parts of a page. Idiomorph takes the one after a new part for the one after the
@@ -89,7 +89,7 @@ async function load() {
   tick(next);
   removeBlanks(main);
   removeBlanks(next);
-  Idiomorph.morph(main, next, MORPH);
+  morph(main, next);
   Idiomorph.morph(document.getElementById("navigation"), page.getElementById("navigation"));
   document.title = page.title;
   main.dispatchEvent(new Event("refreshed"));

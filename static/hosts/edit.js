@@ -17,9 +17,7 @@ export function wireEdit(id) {
     if (changed("disks")) request.disks = fields.disks.split("\n").map((line) => line.trim()).filter(Boolean);
     const address = addressOf(byId("edit-form"));
     if (["address.cidr", "address.gateway", "address.dns"].some(changed)) Object.assign(request, address ? { address } : { dhcp: Boolean(opened["address.cidr"]) });
-    const { hostname, notes } = await saveForm("edit-form", "POST", `/api/hosts/${id}/edit`, request);
-    // Dialogs that the page keeps have the old name.
-    if (hostname !== opened.hostname) return location.reload();
+    const { notes } = await saveForm("edit-form", "POST", `/api/hosts/${id}/edit`, request);
     byId("edit-dialog").close();
     await refresh();
     say(["Saved. Applies from the next installation.", ...notes].join(" "));

@@ -1,6 +1,5 @@
 // The page of one host.
 
-import { wireHostUpdates } from "../cluster/updates.js";
 import { Problem, call, fragment, get, post } from "../common/api.js";
 import { attempt, say } from "../common/attempt.js";
 import { isEntered, saveForm, wireForm } from "../common/forms.js";
@@ -9,15 +8,10 @@ import { follow } from "../events/live.js";
 import { wireLeftovers } from "../operations/unfinished-steps.js";
 import { wireGuestTasks } from "./guest-tasks.js";
 import { wireInventory } from "./inventory.js";
+import "./manual-install.js";
 import { wireOutage } from "./outage.js";
 import { wireProfile } from "./profile.js";
-import { wireRebuild } from "./rebuild.js";
 import { wireEdit } from "./edit.js";
-import { wireRemove } from "./remove.js";
-import { wireReplace } from "./replace.js";
-import { wireRescue } from "./rescue.js";
-import { wireReturn } from "./return.js";
-import { wireWipe } from "./wipe.js";
 import { merge, refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
 
@@ -99,23 +93,26 @@ main.addEventListener("click", async ({ target }) => {
   await refresh();
 });
 
+main.addEventListener("click", async ({ target }) => {
+  if (!target.closest("[data-act=snapshot]")) return;
+  say("Reading its settings…");
+  await attempt(async () => {
+    await post(`/api/hosts/${id}/snapshots`, {});
+    say("The configuration backup is up to date.");
+  });
+  await refresh();
+});
+
 wireForm("protect-form", async ({ reason }) => {
   await saveForm("protect-form", "PUT", `/api/hosts/${id}/protection`, { reason });
   byId("protect-dialog").close();
   await refresh();
 });
 
-wireRebuild(id);
 wireEdit(id);
-wireRemove(id);
-wireReplace(id);
-wireRescue(id);
 wireOutage(id);
 wireProfile(id);
-wireReturn(id);
-wireWipe(id);
 wireInventory(id);
-wireHostUpdates(id);
 
 // The API replaces all options of a host. Those that a form does not show stay as they are.
 async function saveOptions(form, fields) {
@@ -156,11 +153,6 @@ main.addEventListener("click", async ({ target }) => {
 wireLeftovers();
 wireGuestTasks();
 
-wireForm("retry-form", async ({ cluster_password: password }) => {
-  const operation = await post(`/api/hosts/${id}/rejoin`, password ? { cluster_password: password } : {});
-  location.assign(`/ops/${operation.id}`);
-});
-
 // --- the answer file ---
 
 async function showAnswer() {
@@ -176,9 +168,8 @@ showAnswer();
 follow(({ event, host_id: host }) => host === id && event === "host.configured" && showAnswer());
 
 // Links from elsewhere open the dialog at once.
-const dialogs = { "#update": "open-update", "#restart": "open-restart", "#unpin": "open-unpin", "#maintenance": "open-maintenance", "#move": "open-move", "#rebuild": "open-rebuild", "#rehearse": "open-rehearse", "#remove": "open-remove", "#inspect": "open-inspect", "#edit": "open-edit", "#profile": "open-profile", "#replace": "open-replace", "#rescue": "open-rescue", "#return": "open-return", "#wipe": "open-wipe" };
 function openLinked() {
-  const wanted = byId(dialogs[location.hash]);
+  const wanted = byId(`open-${location.hash.slice(1)}`);
   if (!wanted || wanted.parentElement.closest("[hidden]")) return;
   history.replaceState(null, "", location.pathname);
   wanted.click();

@@ -2,7 +2,7 @@
 
 import { post } from "../common/api.js";
 import { attempt } from "../common/attempt.js";
-import { showSelection, wireBulk } from "./bulk.js";
+import { showSelection, wireSelection } from "./selection.js";
 import { refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
 
@@ -80,7 +80,7 @@ main.addEventListener("click", ({ target }) => {
   if (button) ACTIONS[button.dataset.act](button.dataset);
 });
 
-wireBulk();
+wireSelection();
 if (location.hash === "#search") {
   byId("host-tools").open = true;
   byId("search").focus();

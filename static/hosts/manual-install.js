@@ -1,91 +1,69 @@
 // The login to a system that the owner has installed. The password is only sent with a confirmed fingerprint.
 
-import { Problem, fragment, post } from "../common/api.js";
-import { parse } from "../events/refresh.js";
+import { Problem, post } from "../common/api.js";
 import { byId, prose, setText } from "../common/view.js";
 
-let found;
-let confirmed;
-
-// The field `onto` of a request, if the owner has confirmed a system.
-export const onto = () => confirmed;
-
-function show(message = "") {
-  byId("onto").toggleAttribute("data-confirmed", Boolean(confirmed));
-  byId("onto-login").hidden = !found || Boolean(confirmed);
+// `step` is `address`, `login` or `confirmed`. Only the last one gives the form its field `onto`.
+function show(step, message = "", system = "") {
+  byId("onto").dataset.step = step;
+  byId("onto-system").value = system;
+  byId("onto-password").value = "";
+  byId("onto-login").hidden = step !== "login";
   byId("onto-problem").hidden = !message;
   byId("onto-problem").replaceChildren(...prose(message));
   if (message) byId("onto-problem").scrollIntoView({ block: "nearest" });
 }
 
-export function forgetOnto() {
-  found = confirmed = undefined;
-  byId("onto-password").value = "";
-  show();
+const checkAgain = () => byId("onto-system").dispatchEvent(new Event("change", { bubbles: true }));
+
+function forget() {
+  const wasConfirmed = byId("onto-system").value;
+  show("address");
+  if (wasConfirmed) checkAgain();
 }
 
-// Asks again for the part of the login that provd has refused.
-export function showLoginProblem({ field, message }) {
-  const part = /^onto\.(\w+)$/.exec(field)?.[1];
-  if (!part) return;
-  confirmed = undefined;
-  if (part !== "password") found = undefined;
-  show(message);
-  byId(found ? "onto-password" : "onto-address").focus();
-}
-
-async function showingProblems(action) {
+async function find(button) {
+  forget();
+  const typed = byId("onto-address").value;
+  button.disabled = true;
   try {
-    await action();
+    const { advice, address, fingerprint } = await post("/api/fresh-system/fingerprint", { address: typed });
+    if (!button.isConnected || typed !== byId("onto-address").value) return;
+    byId("onto").dataset.address = address;
+    byId("onto-advice").replaceChildren(...prose(advice));
+    setText(byId("onto-fingerprint"), fingerprint);
+    byId("onto-fold").open = false;
+    show("login");
+    byId("onto-password").focus();
   } catch (problem) {
     if (!(problem instanceof Problem)) throw problem;
-    show(problem.message);
+    if (button.isConnected) show("address", problem.message);
+  } finally {
+    button.disabled = false;
   }
 }
 
-export const loadSheet = (path) => showingProblems(async () => {
-  const sheet = parse(await fragment("GET", path));
-  byId("onto-sheet").replaceChildren(sheet);
-  byId("onto-fold").open = true;
-  byId("onto-address").value ||= sheet.dataset.address;
+function confirm() {
+  const password = byId("onto-password").value;
+  if (!password) return show("login", "Enter the root password.");
+  show("confirmed", "", JSON.stringify({ address: byId("onto").dataset.address, fingerprint: byId("onto-fingerprint").textContent, password }));
+  checkAgain();
+}
+
+document.addEventListener("click", ({ target }) => {
+  if (target.id === "onto-find") find(target);
+  else if (target.id === "onto-confirm") confirm();
+});
+document.addEventListener("input", ({ target }) => target.id === "onto-address" && forget());
+document.addEventListener("keydown", (event) => {
+  if (event.key !== "Enter" || !event.target.matches("#onto input")) return;
+  event.preventDefault();
+  event.target.nextElementSibling.click();
 });
 
-async function find() {
-  forgetOnto();
-  const typed = byId("onto-address").value;
-  byId("onto-find").disabled = true;
-  await showingProblems(async () => {
-    const { advice, ...system } = await post("/api/fresh-system/fingerprint", { address: typed });
-    if (typed !== byId("onto-address").value) return;
-    found = system;
-    byId("onto-advice").replaceChildren(...prose(advice));
-    setText(byId("onto-fingerprint"), found.fingerprint);
-    byId("onto-fold").open = false;
-    show();
-    byId("onto-password").focus();
-  });
-  byId("onto-find").disabled = false;
-}
-
-// `check` runs when the owner has confirmed a system.
-export function wireOnto(root, check) {
-  function confirm() {
-    const field = byId("onto-password");
-    if (!field.value) return show("Enter the root password.");
-    confirmed = { ...found, password: field.value };
-    field.value = "";
-    show();
-    return check();
-  }
-
-  root.addEventListener("click", ({ target: { id } }) => {
-    if (id === "onto-find") find();
-    else if (id === "onto-confirm") confirm();
-  });
-  root.addEventListener("input", ({ target }) => target.id === "onto-address" && forgetOnto());
-  root.addEventListener("keydown", (event) => {
-    if (event.key !== "Enter" || !event.target.matches("#onto input")) return;
-    event.preventDefault();
-    event.target.nextElementSibling.click();
-  });
-}
+// Asks again for the part of the login that provd has refused.
+document.addEventListener("refused", ({ detail: { field, message } }) => {
+  if (!field?.startsWith("onto.")) return;
+  show(field === "onto.password" ? "login" : "address", message);
+  byId(field === "onto.password" ? "onto-password" : "onto-address").focus();
+});

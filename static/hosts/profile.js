@@ -1,7 +1,6 @@
-// How a node differs from its profile, in the card and in the dialog that applies it.
+// How a node differs from its profile.
 
-import { fragment, post } from "../common/api.js";
-import { wireForm } from "../common/forms.js";
+import { fragment } from "../common/api.js";
 import { byId } from "../common/view.js";
 import { parse } from "../events/refresh.js";
 
@@ -33,14 +32,5 @@ export function wireProfile(id) {
 
   fillCard();
   main.addEventListener("refreshed", fillCard);
-  main.addEventListener("click", ({ target }) => {
-    if (target.closest("#refresh-drift")) compare(byId("drift"));
-    if (target.closest("[data-opens=profile-dialog]")) compare(byId("profile-plan"));
-  });
-
-  wireForm("profile-form", async () => {
-    const shown = byId("profile-plan").firstElementChild?.dataset.poolDisks ?? "";
-    const operation = await post(`/api/hosts/${id}/apply-profile`, { pool_disks: shown.split(" ").filter(Boolean) });
-    location.assign(`/ops/${operation.id}`);
-  });
+  main.addEventListener("click", ({ target }) => target.closest("#refresh-drift") && compare(byId("drift")));
 }

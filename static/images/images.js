@@ -4,7 +4,7 @@ import { Problem, call, post } from "../common/api.js";
 import { duration } from "../common/clock.js";
 import { openDialog, wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
-import { wireKeptMachines, wireSelftest } from "./selftest.js";
+import { wireKeptMachines } from "./selftest.js";
 import { Sender } from "./upload.js";
 import { byId, part, setText } from "../common/view.js";
 
@@ -176,5 +176,5 @@ wireForm("remove-form", async () => {
   say(`${chosen.name} was removed.`);
   refresh();
 });
-wireSelftest();
+if (location.hash === "#selftest" && !byId("open-selftest").hidden) byId("open-selftest").click();
 wireKeptMachines();

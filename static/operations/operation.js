@@ -81,7 +81,3 @@ wireForm("password-form", async ({ cluster_password: password }) => {
   log.pane.focus();
   refresh();
 });
-wireForm("retry-form", async ({ host, cluster_password: password }) => {
-  const operation = await post(`/api/hosts/${host}/rejoin`, password ? { cluster_password: password } : {});
-  location.assign(`/ops/${operation.id}`);
-});

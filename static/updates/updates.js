@@ -3,10 +3,15 @@
 import "../cluster/rollout.js";
 import "./repository.js";
 import "./schedule.js";
-import { wireClusterUpdates } from "../cluster/updates.js";
+import { post } from "../common/api.js";
+import { wireForm } from "../common/forms.js";
+import { refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
 
-wireClusterUpdates();
+wireForm("refresh-updates-form", async () => {
+  await post("/api/cluster/updates", {});
+  refresh();
+});
 
 // The link to the last update also unfolds the packages of its first node.
 byId("main").addEventListener("click", ({ target }) => {

@@ -14,7 +14,7 @@ from provd.domain.disks.data_pools import without_pool_disks
 from provd.domain.disks.names import SYSTEM_DISK
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoPlan
-from provd.domain.hosts import Host, HostId, HostOptions, Mac, Membership
+from provd.domain.hosts import Host, HostId, HostOptions, Mac, Membership, StaticAddress
 from provd.domain.lifecycle import State
 from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.disk_options import options_key
@@ -77,6 +77,8 @@ def draft_plan(
     wins. With an `inspection`, the disks are the keys of blank ones, which can be too few, the address can be
     the machine's lease, and the file system follows `other_nodes`.
     """
+    if inspection is not None:
+        host = _with_address_of_type(host, server_type)
     old = _reusable_layout(host.layout or Layout(), server_type, host)
     layers = (host.options, server_type, old, config.install)
     filesystem = _first("filesystem", *layers)
@@ -118,6 +120,23 @@ def draft_plan(
     return _on_machine(plan, host, inspection, other_nodes, storages)
 
 
+def _with_address_of_type(host: Host, server_type: ServerType) -> Host:
+    """Return a host that was never installed with the present gateway and DNS server of its type's range."""
+    address = host.options.address
+    is_reserved = address == host.learned.address != host.declared.address and host.layout is None
+    if not is_reserved or address is None or (current := _in_range(address, server_type)) is None:
+        return host
+    return evolve(
+        host, options=evolve(host.options, address=current), learned=evolve(host.learned, address=current)
+    )
+
+
+def _in_range(address: StaticAddress, server_type: ServerType) -> StaticAddress | None:
+    """Return this IP address as the range of the type gives it out now, or None if it is outside."""
+    pool = server_type.addresses
+    return pool.static(address.cidr.ip) if pool is not None and address.cidr.ip in pool else None
+
+
 def _sources(server_type: ServerType, host: Host, old: Layout) -> dict[str, str]:
     """Return where each value of the plan comes from. `old` is the reusable part of the previous layout."""
     of_type = f"server type {server_type.key}"
@@ -139,7 +158,7 @@ def _sources(server_type: ServerType, host: Host, old: Layout) -> dict[str, str]
     address = host.options.address
     if host.options.dhcp:
         sources["address"] = HOST_OPTION if host.declared.dhcp else CHOSEN
-    elif address and sources["address"] == LEARNED and address.cidr.ip in (server_type.addresses or ()):
+    elif address and sources["address"] == LEARNED and address == _in_range(address, server_type):
         sources["address"] = of_type
     return sources
 

@@ -69,8 +69,10 @@ def create(
     request: Json = {"name": name, "hosts": ids, "test_minutes": test_minutes}
     request |= {} if subscription is None else {"subscription": subscription}
     draft = Draft(client, "/api/cluster/create", request, flags, returns=views.CheckedHosts)
-    if not (started := draft.run(views.NewClusterView, as_json=itemgetter("hosts"))):
+    if not (started := draft.run(views.StartedHosts, as_json=itemgetter("hosts"))):
         return
+    if len(started["operations"]) < len(ids):
+        click.secho(started["message"], fg="yellow", err=True)
     if flags.output == "json" and not flags.waits:
         print_json(started["operations"])
     else:

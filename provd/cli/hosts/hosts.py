@@ -9,16 +9,13 @@ from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.errors import Failed
 from provd.cli.hosts.edit import boot_mode_option
-from provd.cli.operations import cancel_operation, finish, idle_host
+from provd.cli.operations import cancel_operation
 from provd.cli.output import (
     age,
     confirm,
     host_argument,
     minute,
-    operation_options,
     output_option,
-    password_option,
-    print_dry_run,
     print_fields,
     print_json,
     print_table,
@@ -212,28 +209,6 @@ def adopt(client: Client, host: str, yes: bool) -> None:
     client.request("PATCH", path, {"options": present["options"]})
     click.echo(
         f"A rebuild of {found['hostname']} uses these options, and its own files for all other settings."
-    )
-
-
-@host.command()
-@host_argument
-@password_option
-@operation_options
-@output_option
-@click.pass_obj
-def retry(
-    client: Client, host: str, password: str | None, dry_run: bool, waits: bool, yes: bool, output: str
-) -> None:
-    """Retry a failed join, without another installation."""
-    if dry_run:
-        found = idle_host(client, host)
-        if not found["retry_until"]:
-            raise Failed(f"{found['hostname']} has no failed join that can be retried")
-        print_dry_run(f"This joins {found['hostname']} to the cluster, and erases nothing.", output)
-        return
-    path = f"/api/hosts/{client.host(host)['id']}/rejoin"
-    finish(
-        client, client.post(path, {"cluster_password": password}, returns=views.OperationView), waits, output
     )
 
 

@@ -8,20 +8,16 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
-from provd.cli.cluster.subscription import subscription_field, subscription_option
-from provd.cli.confirmation import Draft, Flags, print_summary
-from provd.cli.consents import missing_options, to_go_on
+from provd.cli.cluster.subscription import subscription_option
+from provd.cli.confirmation import Draft, Flags, plan_options
 from provd.cli.errors import Blocked, Failed, WrongUse
 from provd.cli.operations import finish, idle_host
 from provd.cli.output import (
-    can_ask,
     choose,
     complete_host,
-    confirm_plan,
     host_argument,
     operation_options,
     output_option,
-    print_checks,
     print_dry_run,
     print_fields,
     print_json,
@@ -38,8 +34,7 @@ from provd.cli.provisioning.new_machine import (
     unregistered_mac,
 )
 from provd.cli.provisioning.restore_preview import untested_option
-from provd.cli.provisioning.system_disks import contents
-from provd.cli.provisioning.wipe import describe_disk
+from provd.domain.disks.description import describe_contents, describe_disk
 from provd.domain.provisioning.install_plan import RAIDS
 from provd.domain.text.wording import size
 
@@ -110,7 +105,7 @@ def _print_inspection(found: views.InspectionView) -> None:
         (
             disk["key"],
             describe_disk(disk),
-            contents(disk),
+            describe_contents(disk),
             "yes" if disk["key"] in found["proposal"]["disks"] else "",
         )
         for disk in found["disks"]
@@ -156,97 +151,46 @@ def _proposed_command(inspection: views.InspectionView) -> str:
 @subscription_option
 @untested_option
 @click.option("--force", is_flag=True, help="Start although a check blocks it.")
-@operation_options
-@output_option
+@plan_options
 @click.pass_obj
-def install(
-    client: Client,
-    /,
-    host: str,
-    server_type: str | None,
-    force: bool,
-    dry_run: bool,
-    waits: bool,
-    yes: bool,
-    output: str,
-    **options: Any,
-) -> None:
+def install(client: Client, /, host: str, server_type: str | None, flags: Flags, **options: Any) -> None:
     """Install a new machine, and add it to the cluster.
 
     HOST is its name or MAC address. Without HOST, provd offers the machines that have booted from the
     network, or a USB stick. It registers the machine and reads its disks if needed, and asks before it erases
     one. This confirms the machine as yours.
     """
-    asks = can_ask(yes) and not dry_run
+    asks = flags.asks
     if not host and not asks:
         raise click.UsageError("Missing argument 'HOST'. `provd machine discovered` lists the new machines.")
     if not host and choose("How do you install it?", WAYS) == "stick":
         address = ask_installed_address(client, "/api/fresh-system")
         given = {key: options[key] for key in ("cidr", "gateway", "dns", "accept_untested")}
-        given |= {"hostname": options["name"], "server_type": server_type, "force": force}
-        click.get_current_context().invoke(join, onto=address, waits=True, output=output, **given)
+        given |= {"hostname": options["name"], "server_type": server_type, "force": flags.force}
+        click.get_current_context().invoke(join, onto=address, waits=True, output=flags.output, **given)
         return
     if options["subscription"] is not None and not options["new_cluster"]:
         raise WrongUse("--subscription and --no-subscription need --new-cluster.")
     host = host or choose_discovered(client)
-    if dry_run and not ((last := last_inspection(client, host)) and last["outcome"] == "done"):
+    if flags.dry_run and not ((last := last_inspection(client, host)) and last["outcome"] == "done"):
         if not unregistered_mac(client, host) and (known := client.host(host))["state"] == "ready":
             raise Failed(f"{known['hostname']} is in use. To install it again: provd host rebuild {host}")
-        print_dry_run(f"This reads the disks of {host} at its next PXE boot. The checks need those.", output)
+        print_dry_run(
+            f"This reads the disks of {host} at its next PXE boot. The checks need those.", flags.output
+        )
         return
     found = inspected(client, host, server_type or (ask_server_type(client, host) if asks else None))
     if problem := _needs_ssd(found):
         raise Blocked(problem)
     if asks:
         options |= _ask_choices(found, options)
-    disks = _choose_disks(found, options["keys"])
-    request = _request(found, disks, options, force=force, yes=yes or dry_run)
     path = f"/api/hosts/{client.host(found['hostname'])['id']}/install"
-    draft = Draft(client, path, request, Flags(), returns=views.InstallCheckView)
-    if asks:
-        network = _ask_network(draft.plan, request)
-        draft.ask()
-        if network:
-            draft.answer(**network)
-    report, request = draft.plan, draft.request
-    if dry_run and output == "json":
-        print_json(report)
-    _show_checks(
-        report, request, daemon_decides=bool(force or options["new_cluster"] or (yes and not dry_run))
-    )
-    system = report["system"]
-    if not options["filesystem"] and found["proposal"]["reason"] and system != found["proposal"]["system"]:
+    draft = Draft(client, path, _request(found, options), flags, returns=views.InstallCheckView)
+    draft.anyway = "To install it anyway, use --force."
+    proposal = found["proposal"]
+    if not options["filesystem"] and proposal["reason"] and draft.plan["system"] != proposal["system"]:
         click.echo(_proposed_command(found), err=True)
-    print_summary(report["changes"])
-    what = f"{request['hostname']} with {system['label']}" if system else request["hostname"]
-    erased = "; ".join(f"{describe_disk(disk)}: {contents(disk)}" for disk in disks)
-    plan = f"This installs {what}. The machine is {found['machine']}. It erases {erased}."
-    if report["pool_disks"]:
-        plan += f" It uses the blank disks {', '.join(report['pool_disks'])} for data."
-    if dry_run:
-        click.echo(plan, err=True)
-        if any(
-            check["result"] == "blocked" and not (force and check["overridable"])
-            for check in report["checks"]
-        ):
-            raise click.exceptions.Exit(Blocked.exit_code)
-        return
-    confirm_plan(plan, yes)
-    try:
-        started = draft.start(views.OperationView)
-    except Blocked as refusal:  # Its advice is that of a rebuild, and names the fields of the API.
-        of_plan = {check["name"]: check for check in report["checks"] if check["result"] == "blocked"}
-        checks = [of_plan.get(check["name"], check) for check in refusal.checks]
-        raise _blocked(request, checks) from refusal
-    finish(client, started, waits, output)
-
-
-def _blocked(request: Json, checks: Sequence[views.CheckView], way_on: str = "") -> Blocked:
-    """Return the refusal of an installation. Without another `way_on`, it names `--force` if that helps."""
-    blockers = [check for check in checks if check["result"] == "blocked"]
-    if not way_on and not request["new_cluster"] and all(check.get("overridable") for check in blockers):
-        way_on = " To install it anyway, use --force."
-    return Blocked(f"Blocked: {request['hostname']} cannot be installed like this.{way_on}", checks)
+    draft.run_operation()
 
 
 def _ask_choices(inspection: views.InspectionView, options: Json) -> Json:
@@ -272,60 +216,17 @@ def _ask_choices(inspection: views.InspectionView, options: Json) -> Json:
     return answers
 
 
-def _request(
-    inspection: views.InspectionView,
-    disks: Sequence[views.InspectedDiskView],
-    options: Json,
-    *,
-    force: bool,
-    yes: bool,
-) -> Json:
-    """Return the request that installs an inspected machine on these disks."""
+def _request(inspection: views.InspectionView, options: Json) -> Json:
+    """Return the request that installs an inspected machine."""
     address = chosen_fields({key: options[key] for key in ("cidr", "gateway", "dns")})
-    request = {
+    given = ("filesystem", "raid", "new_cluster", "subscription", "accept_untested", "network_like")
+    return {
         "inspection": inspection["operation_id"],
         "hostname": options["name"] or inspection["hostname"],
-        "disks": [disk["key"] for disk in disks],
-        "filesystem": options["filesystem"],
-        "raid": options["raid"],
+        "disks": _choose_disks(inspection, options["keys"]),
         "address": {**(inspection["address"] or {}), **address} or None,
-        "new_cluster": options["new_cluster"],
+        **{key: options[key] for key in given},
     }
-    if options["new_cluster"]:
-        request |= subscription_field(options["subscription"], yes)
-    if force:
-        request["force"] = request["hostname"].lower()
-    return request | chosen_fields({key: options[key] for key in ("accept_untested", "network_like")})
-
-
-def _proposed_network(report: views.InstallCheckView, request: Json) -> views.NetworkProposalView | None:
-    """Return the network that a dry run proposes, unless the request has it already."""
-    return None if "network_like" in request else report.get("network")
-
-
-def _ask_network(report: views.InstallCheckView, request: Json) -> Json:
-    """Ask whether the node gets the proposed network, and return the request field for that."""
-    network = _proposed_network(report, request)
-    if network and click.confirm(f"{network['message']} Use this network?", default=True, err=True):
-        return {"network_like": network["like"]}
-    return {}
-
-
-def _show_checks(report: views.InstallCheckView, request: Json, *, daemon_decides: bool) -> None:
-    """Print the checks of an installation, or raise `Blocked` with the options that are missing."""
-    options = missing_options(report, request)
-    proposal = ""
-    if network := _proposed_network(report, request):
-        options.append(f"--network-like {network['like']}")
-        proposal = f" Proposal: {network['message']}"
-    is_blocked = any(check["result"] == "blocked" for check in report["checks"])
-    if is_blocked and (not daemon_decides or (options and "force" not in request)):
-        raise _blocked(request, report["checks"], proposal + to_go_on(options))
-    # The daemon's refusal has the blockers.
-    will_refuse = is_blocked and "force" not in request and not request["new_cluster"]
-    print_checks([] if will_refuse else report["checks"], err=True)
-    if (accepted := report.get("network")) and not network:
-        click.echo(accepted["message"], err=True)
 
 
 def _blank_keys(inspection: views.InspectionView) -> list[str]:
@@ -333,8 +234,8 @@ def _blank_keys(inspection: views.InspectionView) -> list[str]:
     return [disk["key"] for disk in inspection["disks"] if disk["selected"] and disk["contents"] == []]
 
 
-def _choose_disks(inspection: views.InspectionView, keys: Sequence[str]) -> list[views.InspectedDiskView]:
-    """Return the inspected disks with these keys, or without keys the preselected blank ones.
+def _choose_disks(inspection: views.InspectionView, keys: Sequence[str]) -> Sequence[str]:
+    """Return these keys of inspected disks, or without any those of the preselected blank ones.
 
     A disk with data is only erased if it is named. Raises `WrongUse` if a key is unknown, or no disk is
     chosen.
@@ -342,9 +243,11 @@ def _choose_disks(inspection: views.InspectionView, keys: Sequence[str]) -> list
     by_key = {disk["key"]: disk for disk in inspection["disks"]}
     chosen = keys or _blank_keys(inspection)
     if not chosen or any(key not in by_key for key in chosen):
-        listed = "; ".join(f"{key}: {describe_disk(disk)}, {contents(disk)}" for key, disk in by_key.items())
+        listed = "; ".join(
+            f"{key}: {describe_disk(disk)}, {describe_contents(disk)}" for key, disk in by_key.items()
+        )
         typo = "".join(f"No disk has the key {key}. " for key in chosen if key not in by_key)
         has = listed or "no disk"
         why = typo or f"{inspection['proposal']['note']} ".lstrip()
         raise WrongUse(f"{why}Select the disk to erase with --disk KEY. The machine has: {has}")
-    return [by_key[key] for key in chosen]
+    return chosen

@@ -6,8 +6,8 @@ from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.errors import WrongUse
 from provd.cli.operations import find
-from provd.cli.output import output_option, print_json, print_table, yes_option
-from provd.cli.provisioning.wipe import confirm_disk_erasure, describe_disk
+from provd.cli.output import confirm_plan, output_option, print_json, print_table, yes_option
+from provd.domain.disks.description import describe_contents, describe_disk, erasure
 from provd.domain.text.wording import capitalized
 
 
@@ -51,7 +51,7 @@ def disks(
             click.echo(f"The new system may not boot beside {', '.join(keep)}. {view['question']}.", err=True)
         elif not erase_too and view.get("in_the_way") and set(keys) == set(view["planned"]):
             raise WrongUse(f"{view['question']}. Answer with --erase-too KEY or --keep KEY")
-        confirm_disk_erasure(found["hostname"], [by_key[key] for key in (*keys, *erase_too)], yes, also)
+        confirm_plan(erasure(found["hostname"], [by_key[key] for key in (*keys, *erase_too)], also), yes)
         needs_restart = view["needs_restart"]
         body = {"hostname": found["hostname"], "disks": keys, "erase_too": erase_too, "keep": keep}
         view = client.post(path, body, returns=views.SystemDisksView)
@@ -67,7 +67,7 @@ def disks(
         (
             disk["key"],
             describe_disk(disk),
-            contents(disk),
+            describe_contents(disk),
             "yes" if disk["selected"] else marks.get(disk["key"], "no"),
         )
         for disk in view["disks"]
@@ -80,9 +80,3 @@ def disks(
         command = f"provd operation disks {found['id']}{' --disk KEY' * view['count']}"
         question = capitalized(view["question"], [found["hostname"]])
         click.echo(f"{question}. To select: {command}", err=True)
-
-
-def contents(disk: views.InspectedDiskView) -> str:
-    """Return what a disk holds as text: its contents, `blank` or `unknown`. It marks an unusable disk."""
-    held = "unknown" if disk["contents"] is None else ", ".join(disk["contents"]) or "blank"
-    return f"{held} ({disk['unusable']})" if disk.get("unusable") else held

@@ -6,22 +6,21 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client, Json
-from provd.cli.errors import Blocked, Failed, WrongUse
+from provd.cli.confirmation import Draft, Flags, plan_options, with_text
+from provd.cli.errors import Failed, WrongUse
 from provd.cli.operations import find, finish
 from provd.cli.output import (
     confirm_plan,
     host_argument,
     minute,
-    operation_options,
     output_option,
     password_option,
-    print_checks,
     print_dry_run,
     print_fields,
     print_json,
     print_table,
 )
-from provd.domain.text.wording import size
+from provd.domain.disks.description import describe_disk, erasure
 
 
 @click.command("erase")
@@ -35,58 +34,40 @@ from provd.domain.text.wording import size
 )
 @click.option("--force", is_flag=True, help="Start although provd cannot check the cluster membership.")
 @password_option
-@operation_options
-@output_option
+@plan_options
 @click.pass_obj
-def wipe(
-    client: Client,
-    host: str,
-    disks: tuple[str, ...],
-    force: bool,
-    password: str | None,
-    dry_run: bool,
-    waits: bool,
-    yes: bool,
-    output: str,
-) -> None:
+def wipe(client: Client, host: str, disks: tuple[str, ...], password: str | None, flags: Flags) -> None:
     """Erase the disks of a host, and keep a certificate.
 
     The machine reboots from the network and switches itself off at the end. If it has disks that provd did
     not know, nothing is erased until you run this command again and confirm them.
     """
     found = client.host(host)
-    name = found["hostname"]
-    body = {"hostname": found["hostname"]}
+    request: Json = {"hostname": found["hostname"]}
     if found["attention"] == "disks":
-        path = f"/api/operations/{found['operation_id']}"
-        if not (
-            chosen := choose_disks(
-                client.get(f"{path}/certificate", returns=views.CertificateView)["disks"], disks
-            )
-        ):
-            raise WrongUse("All disks are kept. To erase one, select it with --disk")
-        if dry_run:
-            print_dry_run(_erasure(name, chosen), output)
-            return
-        confirm_disk_erasure(name, chosen, yes)
-        client.post(f"{path}/disks", {**body, "disks": [disk["key"] for disk in chosen]})
-        finish(client, client.get(path, returns=views.OperationView), waits, output)
+        _answer(client, found, disks, flags)
         return
     path = f"/api/hosts/{found['id']}/wipe"
-    report = client.get(path, returns=views.WipeChecksView)
-    if report["blocked"] and not (force and report["overridable"]):
-        advice = " To erase it anyway, use --force." if report["overridable"] else ""
-        raise Blocked(report["message"] + advice, report["checks"])
-    print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
-    chosen = choose_disks(report["disks"], disks)
-    if dry_run:
-        print_dry_run(_erasure(name, chosen, discarded_guests_clause(report)), output)
+    draft = Draft(client, path, request | {"cluster_password": password}, flags, returns=views.WipeChecksView)
+    draft.anyway = "To erase it anyway, use --force."
+    if disks:
+        draft.answer(disks=[disk["key"] for disk in choose_disks(draft.plan["disks"], disks)])
+    draft.run_operation(with_text)
+
+
+def _answer(client: Client, host: views.HostView, disks: tuple[str, ...], flags: Flags) -> None:
+    """Select the disks for the operation of a host, which waits for that."""
+    hostname = host["hostname"]
+    path = f"/api/operations/{host['operation_id']}"
+    reported = client.get(f"{path}/certificate", returns=views.CertificateView)["disks"]
+    if not (chosen := choose_disks(reported, disks)):
+        raise WrongUse("All disks are kept. To erase one, select it with --disk")
+    if flags.dry_run:
+        print_dry_run(erasure(hostname, chosen), flags.output)
         return
-    confirm_disk_erasure(name, chosen, yes, discarded_guests_clause(report))
-    request: Json = {**body, "force": force, "cluster_password": password}
-    if chosen:
-        request["disks"] = [disk["key"] for disk in chosen]
-    finish(client, client.post(path, request, returns=views.OperationView), waits, output)
+    confirm_plan(erasure(hostname, chosen), flags.yes)
+    client.post(f"{path}/disks", {"hostname": hostname, "disks": [disk["key"] for disk in chosen]})
+    finish(client, client.get(path, returns=views.OperationView), flags.waits, flags.output)
 
 
 def choose_disks(known: Sequence[views.WipedDiskView], names: tuple[str, ...]) -> list[views.WipedDiskView]:
@@ -107,41 +88,6 @@ def choose_disks(known: Sequence[views.WipedDiskView], names: tuple[str, ...]) -
             if disk["state"] == "waiting" or (disk["state"] == "undecided" and not disk["usb"])
         ]
     return [disk for disk in present if disk in [by_name[name] for name in names]]
-
-
-def confirm_disk_erasure(
-    hostname: str, disks: Sequence[views.InspectedDiskView | views.WipedDiskView], yes: bool, also: str = ""
-) -> None:
-    """Ask to confirm that these disks of a host are erased. `also` is added to the end of the sentence."""
-    confirm_plan(_erasure(hostname, disks, also), yes)
-
-
-def _erasure(
-    hostname: str, disks: Sequence[views.InspectedDiskView | views.WipedDiskView], also: str = ""
-) -> str:
-    """Return the sentence that names the disks to erase."""
-    named = (
-        ", ".join(describe_disk(disk) for disk in disks) or "those that you select when it has reported them"
-    )
-    return f"This erases disks of {hostname}: {named}{also}."
-
-
-def discarded_guests_clause(report: views.WipeChecksView) -> str:
-    """Return the end of a sentence that names the guests that are lost if the blockers are overridden.
-
-    It is empty if there are none.
-    """
-    if named := ", ".join(guest["text"] for guest in report.get("given_up", ())):
-        return f", and discards the guests {named}"
-    is_blocked = any(check["name"] == "guests" and check["overridable"] for check in report["checks"])
-    return ", and discards its guests" if is_blocked else ""
-
-
-def describe_disk(disk: views.InspectedDiskView | views.WipedDiskView) -> str:
-    """Return a disk's device name, followed by its model, serial number, size and `USB`, where they apply."""
-    capacity = size(disk["size"]) if disk["size"] else ""
-    about = ", ".join(filter(None, [disk["model"], disk["serial"], capacity, "USB" if disk["usb"] else ""]))
-    return f"{disk['device']} ({about})" if about else disk["device"]
 
 
 def _certificate(client: Client, wanted: str) -> views.CertificateView:

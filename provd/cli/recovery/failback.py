@@ -6,10 +6,10 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client
+from provd.cli.confirmation import Draft, Flags, plan_options
 from provd.cli.errors import Failed, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
-    confirm,
     confirm_plan,
     host_argument,
     operation_options,
@@ -25,24 +25,16 @@ from provd.domain.text.wording import capitalized
 @host_argument
 @click.option("--only", type=int, multiple=True, metavar="VMID", help="Return only this guest now.")
 @click.option("--stay", type=int, multiple=True, metavar="VMID", help="Let it stay as it is, for good.")
-@operation_options
-@output_option
+@plan_options
 @click.pass_obj
 def return_guests(
-    client: Client,
-    host: str,
-    only: tuple[int, ...],
-    stay: tuple[int, ...],
-    dry_run: bool,
-    waits: bool,
-    yes: bool,
-    output: str,
+    client: Client, host: str, only: tuple[int, ...], stay: tuple[int, ...], flags: Flags
 ) -> None:
     """Bring rescued guests back to their node.
 
     They get back the devices, directories and volumes that they had to leave. No old volume is overwritten.
     """
-    if stay and (only or dry_run):
+    if stay and (only or flags.dry_run):
         raise WrongUse("--stay returns no guest, so use it without --only and --dry-run")
     path = f"/api/hosts/{client.host(host)['id']}/return"
     if stay:
@@ -50,29 +42,21 @@ def return_guests(
         confirm_plan(
             f"provd will no longer offer to return {', '.join(labels.values())}, or to attach what was left "
             "behind. No other guest returns now.",
-            yes,
+            flags.yes,
         )
         for vmid in stay:
             client.request("DELETE", f"{path}/{vmid}")
             click.echo(f"{capitalized(labels[vmid])} stays as it is.", err=True)
         return
-    plan = client.post(f"{path}?dry_run=true", {"guests": only}, returns=views.ReturnView)
-    only_shows = dry_run or not plan["guests"]
-    if only_shows and output == "json":
+    draft = Draft(client, path, {"guests": only}, flags, returns=views.ReturnPlanView)
+    plan = draft.plan
+    if plan["guests"] and not flags.dry_run:
+        draft.run_operation()
+    elif flags.output == "json":
         print_json(plan)
     else:
-        click.echo(plan_lines(plan["guests"]) or "No rescued guest has to return.", err=not only_shows)
-    if not only_shows:
-        confirm("Return these guests?", yes)
-        finish(
-            client,
-            client.post(
-                path, {"guests": [guest["vmid"] for guest in plan["guests"]]}, returns=views.OperationView
-            ),
-            waits,
-            output,
-        )
-    elif not all(guest["can_return"] for guest in plan["guests"]):
+        click.echo(plan_lines(plan["guests"]) or "No rescued guest has to return.")
+    if flags.dry_run and not all(guest["can_return"] for guest in plan["guests"]):
         raise Failed("Not all guests can return")
 
 
@@ -131,7 +115,7 @@ def volumes(
         client.post(f"{path}/give-up", {"volumes": give_up})
         click.echo("Nothing was deleted. To free the space, see `provd manual old-volumes`.", err=True)
         return
-    old = client.post(f"{path}?dry_run=true", {"use_old": use_old}, returns=views.ReturnView)["volumes"]
+    old = client.post(f"{path}?dry_run=true", {"use_old": use_old}, returns=views.ReturnPlanView)["volumes"]
     if use_old:
         click.echo(
             plan_lines(volume for volume in old if {volume["volume"], str(volume["vmid"])} & {*use_old}),
@@ -159,7 +143,7 @@ def volumes(
 
 def _delete(client: Client, path: str, words: tuple[str, ...], yes: bool) -> None:
     """Show the old volumes that these names or guest IDs mean, ask, and delete exactly those."""
-    old = client.post(f"{path}?dry_run=true", {}, returns=views.ReturnView)["volumes"]
+    old = client.post(f"{path}?dry_run=true", {}, returns=views.ReturnPlanView)["volumes"]
     meant: dict[str, views.OldVolumeView] = {}
     for word in words:
         if not (named := [volume for volume in old if word in (volume["volume"], str(volume["vmid"]))]):

@@ -153,7 +153,7 @@ class Recovery:
         password = None if self.onto else self.password
         self._follow(
             self.client.post(
-                f"{self.path}/rejoin", {"cluster_password": password}, returns=views.OperationView
+                f"{self.path}/repair", {"cluster_password": password}, returns=views.OperationView
             )
         )
 

@@ -37,6 +37,11 @@ class Comparison:
     reboot_for: Sequence[str] = ()
     """The changes that wait for a reboot."""
 
+    @property
+    def pool_disks(self) -> list[str]:
+        """The blank disks of new pools that the owner has to confirm."""
+        return [disk for drift in self.differences for disk in drift.pool_disks]
+
 
 @frozen(kw_only=True, eq=False)
 class HostSetup:

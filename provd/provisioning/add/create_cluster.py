@@ -1,7 +1,5 @@
 """Creates a cluster from bare machines: all of them are installed, and the first one creates it."""
 
-from collections.abc import Sequence
-
 import trio
 from attrs import frozen
 
@@ -11,13 +9,12 @@ from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import CREATE_CLUSTER_FIRST, parse_cluster_name
 from provd.domain.errors import Conflict, Invalid, ProvdError
-from provd.domain.hosts import HostId
+from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Operation
 from provd.domain.provisioning.products import Product
 from provd.domain.text.printable import AnyText
 from provd.provisioning.preflight.facts import RebuildFacts
-from provd.provisioning.preflight.losses import with_rebuild_losses
-from provd.provisioning.preflight.run import PreflightReport, run_checks
+from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.rebuild.start import RebuildRequest, RebuildStarter, check_selection
 from provd.proxmox.access import ClusterAccess
 from provd.store import operations
@@ -37,8 +34,16 @@ class ClusterRequest:
     """As for a rebuild."""
     subscription: bool = False
     """Keep the enterprise repository. Otherwise new nodes get no-subscription. A profile takes precedence."""
+    pool_disks: tuple[str, ...] = ()
+    """As for a rebuild."""
     shown_losses: tuple[AnyText, ...] | None = None
     """From `as_shown` of a dry run. With it, a start that would lose more gets status 409."""
+
+    @property
+    def for_each_host(self) -> RebuildRequest:
+        return RebuildRequest(
+            test_minutes=self.test_minutes, pool_disks=self.pool_disks, shown_losses=self.shown_losses
+        )
 
 
 @frozen(kw_only=True, eq=False)
@@ -51,12 +56,12 @@ class ClusterCreator:
     rebuilds: RebuildStarter
 
     async def check(
-        self, request: ClusterRequest, disks: tuple[str, ...] = ()
+        self, request: ClusterRequest, rebuild: RebuildRequest, confirmed: Host | None = None
     ) -> list[tuple[PreflightReport, RebuildFacts]]:
         """Validate the request, and return the preflight report and facts of each host.
 
-        It starts nothing. `disks` are those that the owner has selected for its only host. Raises `Invalid`
-        and `Conflict`.
+        It starts nothing. `confirmed` is its only host, as for `RebuildStarter.check`. Raises `Invalid` and
+        `Conflict`.
         """
         parse_cluster_name(request.name)
         check_selection(request.hosts)
@@ -70,27 +75,23 @@ class ClusterCreator:
                     f"{host.hostname} has the option `cluster: none`. Remove it, or leave this host out",
                     "hosts",
                 )
-            if request.test_minutes:
-                self.rebuilds.require_test(host.id)
-        collect = self.rebuilds.preflight.collect
-        all_facts = [
-            await collect(host_id, new_cluster=request.name, disks=disks) for host_id in request.hosts
+        return [
+            await self.rebuilds.check(host_id, rebuild, confirmed=confirmed, new_cluster=request.name)
+            for host_id in request.hosts
         ]
-        return [(with_rebuild_losses(run_checks(facts), facts), facts) for facts in all_facts]
 
     async def start(
-        self, request: ClusterRequest, by: str, disks: tuple[str, ...] = ()
-    ) -> Sequence[Operation]:
-        """Record the planned cluster, start a rebuild of each host, and return those operations.
+        self, request: ClusterRequest, rebuild: RebuildRequest, by: str
+    ) -> tuple[list[Operation], list[str]]:
+        """Record the planned cluster, and start a rebuild of each host as `start_each` does.
 
         Nothing starts if the checks block a host: that raises `BlockedByChecks`. If the first rebuild is
-        refused, the plan is deleted. If a later one is refused, that is only logged.
+        refused, the plan is deleted. A later host that is refused joins when it is rebuilt.
         """
-        for report, _ in await self.check(request, disks):
-            report.raise_if_grown(request.shown_losses)
+        for report, _ in await self.check(request, rebuild):
+            report.raise_if_grown(rebuild.shown_losses)
             report.raise_if_blocked()
         first = request.hosts[0]
-        rebuild = RebuildRequest(test_minutes=request.test_minutes, disks=disks)
 
         def plan(change: Change) -> None:
             """Store the planned cluster with its repository choice, and log it."""
@@ -102,21 +103,11 @@ class ClusterCreator:
 
         await self.app_state.change(plan)
         try:
-            started = [await self.rebuilds.start(first, rebuild, by)]
+            return await self.rebuilds.start_each(request.hosts, rebuild, by)
         except ProvdError:
             with trio.move_on_after(WRITE_SECONDS, shield=True):
                 await self.forget(None, by)
             raise
-        for host_id in request.hosts[1:]:
-            try:
-                started.append(await self.rebuilds.start(host_id, rebuild, by))
-            except ProvdError as exc:  # it can be rebuilt later, and joins then
-                event = Event.REBUILD_NOT_STARTED
-                message = str(exc)
-                await self.app_state.note(
-                    NewActivity(event=event, message=message, level=Level.WARNING, host_id=host_id)
-                )
-        return started
 
     async def forget(self, name: str | None, by: str) -> None:
         """Forget the cluster that provd created, or was to create. Its nodes keep running.
@@ -160,4 +151,5 @@ class ClusterCreator:
         if planned is not None and planned.first_host is not None:
             first = self.app_state.host(planned.first_host)
             if self.app_state.store.read(lambda db: operations.active_on(db, first.id)) is not None:
-                raise Conflict(f"{first.hostname} is creating the cluster {planned.name}")
+                what = f"creating the cluster {planned.name}" if planned.name else "becoming the first node"
+                raise Conflict(f"{first.hostname} is {what}")

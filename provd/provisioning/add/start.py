@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from contextlib import suppress
-from functools import partial
 from typing import Annotated
 
 import trio
@@ -15,7 +14,7 @@ from provd.config.server_types import ServerType, ServerTypes
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.baremetal.inspection import Inspection
-from provd.domain.checks import Check, Result
+from provd.domain.checks import Check, Result, impossible
 from provd.domain.cluster.cluster import parse_cluster_name
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import SYSTEM_DISK
@@ -27,8 +26,8 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.domain.provisioning.boot_mode import BootChoice
 from provd.domain.provisioning.install_plan import InstallPlan, parse_filesystem, parse_raid
-from provd.domain.provisioning.plan_rows import PlanRowView
-from provd.domain.text.printable import Prose
+from provd.domain.provisioning.root_system import RootSystem
+from provd.domain.text.printable import AnyText, Prose
 from provd.domain.versions import check_version
 from provd.host_os.config_backup.read.read_node import SystemReader
 from provd.operations.runner import Operations
@@ -44,11 +43,9 @@ from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.needs_live_system import LiveImages, without_inspection
 from provd.provisioning.preflight.checks.joining.membership import other_node
-from provd.provisioning.preflight.checks.joining.profile_storage import can_confirm, new_pools
 from provd.provisioning.preflight.checks.networking.traffic import asks_for_network
 from provd.provisioning.preflight.facts import RebuildFacts
-from provd.provisioning.preflight.profile_rows import profile_rows
-from provd.provisioning.preflight.run import run_checks
+from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.rebuild.start import RebuildRequest, RebuildStarter
 from provd.proxmox.access import ClusterAccess
 from provd.store import hosts, operations
@@ -56,7 +53,6 @@ from provd.store.baremetal import identities, inspections
 from provd.store.cluster import node_machines
 from provd.store.database import Db
 from provd.store.host_changes import AppState, Change
-from provd.store.host_os import data_pools
 
 WRITE_SECONDS = 20.0
 
@@ -88,19 +84,30 @@ class InstallRequest:
     """The node whose network the host gets in its profile, as a dry run has proposed in `network`."""
     pool_disks: tuple[str, ...] = ()
     """Your consent to data pools on these blank disks, as a dry run has listed them."""
+    shown_losses: tuple[AnyText, ...] | None = None
+    """From `as_shown` of a dry run. With it, a start that would lose more gets status 409."""
+
+    @property
+    def as_rebuild(self) -> RebuildRequest:
+        """The request that installs the host once it has its name and options."""
+        return RebuildRequest(
+            force=self.force,
+            disks=self.disks,
+            accept_untested=self.accept_untested,
+            pool_disks=self.pool_disks,
+            shown_losses=self.shown_losses,
+        )
 
 
 @frozen
 class InstallCheck:
     """What an installation would do."""
 
-    plan: InstallPlan | None
-    """None: a check says why there is none."""
-    profile: Sequence[PlanRowView]
-    pool_disks: Sequence[str]
-    """The disks of new pools that the profile does not name by their serial numbers."""
-    checks: Sequence[Check]
-    """Those that are not OK."""
+    report: PreflightReport
+    facts: RebuildFacts
+    inspection: Inspection
+    system: RootSystem
+    """The requested one, also if it does not fit the disks."""
     network: NetworkProposal | None
     """What the host lacks to join, or gets with `network_like`."""
 
@@ -178,8 +185,9 @@ class MachineAdder:
         return draft_plan(self.config, server_type, host, inspection, others)
 
     async def check(self, host_id: HostId, request: InstallRequest) -> InstallCheck:
-        """Return the plan that `install` would carry out, and the preflight checks that are not OK.
-        It changes nothing. Raises `Refused`.
+        """Check the rebuild that `install` would start. It changes nothing. Raises `Refused`.
+
+        A request without disks gets a report that asks for them.
         """
         host = self.app_state.host(host_id)
         inspection = self.app_state.store.read(lambda db: _current_inspection(db, host, request.inspection))
@@ -187,35 +195,32 @@ class MachineAdder:
         future = evolve(host, hostname=request.hostname, options=self._options(host, request))
         # The first check avoids contacting a node of that name. The second uses the cluster's newest list.
         self.app_state.store.read(lambda db: self._check_values(db, host, request))
-        collect = partial(self.rebuilds.preflight.collect, host_id, disks=request.disks)
-        facts = await collect(future=future)
+        report, facts = await self._check_rebuild(future, request)
         self.app_state.store.read(lambda db: self._check_values(db, host, request))
         network = await self._network_like(facts, request)
         if network is not None:
             future = evolve(future, options=network.given_to(future.options))
-            facts = await collect(future=future)
-        facts = evolve(
-            facts,
-            choices=evolve(
-                facts.choices,
-                accept_untested=request.accept_untested,
-                chooses_system=True,
-                vouches_for_machine=True,
-            ),
-        )
-        checks = [check for check in run_checks(facts).checks if not _is_answered(check)]
+            report, facts = await self._check_rebuild(future, request)
+        checks = tuple(check for check in report.checks if not _is_answered(check))
         if facts.profile.network is None and any(map(asks_for_network, checks)):
             with suppress(Invalid):  # The check has other advice.
                 network = await propose_network(self.systems, facts)
-        proposed = self.draft(host, inspection, follows_nodes=request.filesystem is not None).plan
-        pools = new_pools(facts) or {}
-        return InstallCheck(
-            with_sources_of(proposed, facts.plan) if isinstance(facts.plan, InstallPlan) else None,
-            list(profile_rows(facts)),
-            [key for plan in pools.values() for key in plan.to_confirm if can_confirm(key)],
-            [check for check in checks if check.result is not Result.OK],
-            network,
+        draft = self.draft(host, inspection, follows_nodes=request.filesystem is not None)
+        if not request.disks:
+            checks = (impossible("disks", f"{draft.note} Select the disks to erase.".lstrip()),)
+        elif isinstance(facts.plan, InstallPlan):
+            facts = evolve(facts, plan=with_sources_of(draft.plan, facts.plan))
+        system = RootSystem.of(
+            draft_plan(self.config, self.server_types.of(host) or _removed_type(host), future).plan
         )
+        return InstallCheck(evolve(report, checks=checks), facts, inspection, system, network)
+
+    async def _check_rebuild(
+        self, future: Host, request: InstallRequest
+    ) -> tuple[PreflightReport, RebuildFacts]:
+        if (cluster := _new_cluster(future.id, request)) is None:
+            return await self.rebuilds.check(future.id, request.as_rebuild, confirmed=future)
+        return (await self.creator.check(cluster, request.as_rebuild, future))[0]
 
     def _check_values(self, db: Db, host: Host, request: InstallRequest) -> None:
         """Raise `Invalid` for a wrong name or address. A new node cannot have the name of any node.
@@ -257,15 +262,9 @@ class MachineAdder:
         With `new_cluster`, the host creates that cluster. Raises `Refused`, and then the host stays as it
         was.
         """
-        if request.new_cluster is not None:
-            try:
-                parse_cluster_name(request.new_cluster)
-            except Invalid as exc:
-                raise Invalid(str(exc), "new_cluster") from exc
-        elif request.subscription:
-            raise Invalid(
-                "is only for a new cluster: set `repositories` in the profile instead", "subscription"
-            )
+        cluster = _new_cluster(host_id, request)
+        if not request.disks:
+            raise Invalid("select the disk to install on", "disks")
         # A rebuild under the name of a node would remove that node, so the list must be current.
         lookup = await self.rebuilds.preflight.look_up(self.app_state.host(host_id), None)
         if lookup.node(request.hostname) is not None:
@@ -278,23 +277,14 @@ class MachineAdder:
 
         host, identity = await self.app_state.change(prepare)
         try:
-            if request.new_cluster is None:
-                wanted = RebuildRequest(
-                    force=request.force, disks=request.disks, accept_untested=request.accept_untested
-                )
-                operation = await self.rebuilds.start(host_id, wanted, by)
-            else:
-                new = ClusterRequest(
-                    name=request.new_cluster, hosts=(host_id,), subscription=request.subscription
-                )
-                operation = (await self.creator.start(new, by, request.disks))[0]
+            if cluster is None:
+                return await self.rebuilds.start(host_id, request.as_rebuild, by)
+            started, _ = await self.creator.start(cluster, request.as_rebuild, by)
+            return started[0]
         except ProvdError:
             with trio.move_on_after(WRITE_SECONDS, shield=True):
                 await self.app_state.change(lambda change: _restore(change, host, identity))
             raise
-        if confirmed := list(filter(can_confirm, request.pool_disks)):
-            await self.app_state.store.write(lambda db: data_pools.confirm(db, operation.id, confirmed))
-        return operation
 
     def _prepare(
         self,
@@ -328,6 +318,21 @@ class MachineAdder:
         return before, identity
 
 
+def _new_cluster(host_id: HostId, request: InstallRequest) -> ClusterRequest | None:
+    """Return the cluster that the request names, if any. Raises `Invalid`."""
+    if request.new_cluster is None:
+        if request.subscription:
+            raise Invalid(
+                "is only for a new cluster: set `repositories` in the profile instead", "subscription"
+            )
+        return None
+    try:
+        parse_cluster_name(request.new_cluster)
+    except Invalid as exc:
+        raise Invalid(str(exc), "new_cluster") from exc
+    return ClusterRequest(name=request.new_cluster, hosts=(host_id,), subscription=request.subscription)
+
+
 def _removed_type(host: Host) -> ServerType:
     """Return a type without settings in place of the host's removed one. A check blocks that host."""
     return ServerType(
@@ -357,10 +362,8 @@ def _current_inspection(db: Db, host: Host, operation_id: OperationId) -> Inspec
 
 
 def _check_disks(inspection: Inspection, keys: Sequence[str]) -> None:
-    """Raise `Invalid` if no disk is selected, or if a key names a disk that the inspection did not find."""
+    """Raise `Invalid` if a key names a disk that the inspection did not find."""
     known = [inspection.key(disk) for disk in inspection.disks]
-    if not keys:
-        raise Invalid("select the disk to install on", "disks")
     if unknown := [key for key in keys if key not in known]:
         raise Invalid(
             f"the machine has no disk {unknown[0][:80]!r}; it has {', '.join(known) or 'none'}", "disks"

@@ -4,28 +4,16 @@ The daemon writes all of it. A client asks the choices, shows the rest, and star
 fields of `as_shown`.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import Any, TypedDict
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, Literal, TypedDict
 
 from provd.domain.checks import Check, CheckView, Result, check_view
-from provd.domain.cluster.untested import Untested
-from provd.host_os.restore.preview import PreviewItem, RestorePreview, without_size
+from provd.host_os.restore.preview import PreviewItem, RestorePreview
 from provd.provisioning.preflight.run import PreflightReport
 
 Sections = Mapping[str, Sequence[str]]
-
-GUEST_QUESTIONS = {
-    "restart_guests": ("May guests restart to migrate?", True),
-    "shut_down_guests": ("May guests that cannot migrate be off during the reboot?", False),
-    "back_up_guests": ("May guests that cannot migrate go through a backup, and be off meanwhile?", False),
-}
-"""The consents about guests, each with its question and the proposed answer, by the field of the request."""
-DEAD_NODE_QUESTIONS = {
-    "old_system_is_off": ("old system", "Is the old system off, and does it stay off?"),
-    "all_nodes_are_off": ("last node", "Are all old nodes off, and do they stay off?"),
-    "lower_expected_votes": ("quorum", "Lower the expected votes?"),
-}
-"""The consents about a dead node, each with the check that blocks without it, and its question."""
+Answer = bool | int | str | None
+ChoiceKind = Literal["tick", "select", "text", "number", "words", "password"]
 
 
 class PreflightCheckView(CheckView):
@@ -41,16 +29,28 @@ class PreflightCheckView(CheckView):
 
 class PlanChoiceView(TypedDict):
     field: str
-    """The field of the request that takes the answer."""
-    item: str
+    """The field of the request that takes the answer. A dot separates a field from one of its own."""
+    item: str | int
     """If that field is a list: what a yes adds to it."""
+    yes: Answer
+    """Otherwise, what a yes sets it to."""
+    kind: ChoiceKind
+    """`words` is a list of texts."""
+    label: str
+    hint: str
+    group: str
+    """The title under which it stands with its neighbours."""
+    is_rare: bool
+    """Few owners need it."""
+    within: str
+    """The answer ends when this other field changes."""
     question: str
     """Empty: this plan gives no reason to ask it. That can change with another answer."""
     options: Mapping[str, str]
-    """The possible values, each with its label. Empty: the answer is true or false."""
-    value: bool | str | None
-    """What this plan assumes. null: each answer makes another plan."""
-    default: bool | str
+    """The possible values, each with its label. Unless `default` is a text, they are JSON."""
+    value: Answer
+    """What this plan assumes. null: nothing."""
+    default: Answer
     """The answer that provd proposes."""
     check: str
     """For a consent, the check that blocks without it. provd never assumes a consent."""
@@ -66,7 +66,7 @@ class OperationPlanView(TypedDict):
     findings: Sequence[PreflightCheckView]
     """The checks that a person should read before the question."""
     choices: Sequence[PlanChoiceView]
-    """What to ask, unless the request has the answer."""
+    """What the owner can choose. A dialog shows all of them, and a terminal asks their questions."""
     still_blocked: Sequence[str]
     """The checks that block even with all consents, as far as provd knows."""
     overridable: bool
@@ -111,7 +111,7 @@ def plan_view(
     By default, `still_blocked` has each check that blocks and that no consent is for.
     """
     choices = list(choices)
-    blockers = _blockers(checks)
+    blockers = blocking(checks)
     if still_blocked is None:
         resolved = {choice["check"] for choice in choices}
         still_blocked = dict.fromkeys(check["name"] for check in blockers if check["name"] not in resolved)
@@ -143,14 +143,15 @@ def plan_view(
     }
 
 
-def _blockers(checks: Iterable[PreflightCheckView]) -> list[PreflightCheckView]:
+def blocking(checks: Iterable[PreflightCheckView]) -> list[PreflightCheckView]:
+    """Return the checks that keep an operation from starting."""
     return [check for check in checks if check["result"] in (Result.BLOCKED, Result.UNKNOWN)]
 
 
 def _without_lists(check: PreflightCheckView) -> PreflightCheckView:
     """Shorten the warning about settings, whose lists follow in the losses."""
     if (check["name"], check["result"]) == ("settings", Result.WARNING):
-        return check | {"message": "Not everything comes back. The summary below has the lists."}
+        return check | {"message": "Not everything comes back. The summary has the lists."}
     return check
 
 
@@ -169,71 +170,6 @@ def check_views(checks: Iterable[Check]) -> list[PreflightCheckView]:
     return [preflight_check_view(check) for check in checks]
 
 
-# --- choices ---
-
-
-def choice(
-    field: str,
-    question: str,
-    *,
-    value: bool | str | None = False,
-    default: bool | str = False,
-    options: Mapping[str, str] = frozendict(),
-    item: str = "",
-    check: str = "",
-    follows: bool = False,
-) -> PlanChoiceView:
-    """Return a choice of a plan. With `check`, it is a consent."""
-    return {
-        "field": field,
-        "item": item,
-        "question": question,
-        "options": dict(options),
-        "value": value,
-        "default": default,
-        "check": check,
-        "follows": follows,
-    }
-
-
-def guest_consents(checks: Iterable[PreflightCheckView], *fields: str) -> Iterator[PlanChoiceView]:
-    """Yield those of these consents about guests that a blocked check advises."""
-    blockers = _blockers(checks)
-    for field in fields:
-        if reasons := [check for check in blockers if _advises(check, field)]:
-            question, default = GUEST_QUESTIONS[field]
-            lines = [*dict.fromkeys(check["message"] for check in reasons), question]
-            yield choice(field, "\n".join(lines), default=default, check=reasons[0]["name"], follows=True)
-
-
-def _advises(check: PreflightCheckView, field: str) -> bool:
-    """Whether the advice of a check asks for a consent. One that follows a restart is only an alternative."""
-    needed = "".join(check["advice"].partition('"restart_guests": true')[:2])
-    return f'"{field}": true' in needed
-
-
-def dead_node_consents(checks: Iterable[PreflightCheckView], **is_needed: bool) -> Iterator[PlanChoiceView]:
-    """Yield the consents about a dead node that are needed. `is_needed` has their fields."""
-    reasons = {check["name"]: check["message"] for check in _blockers(checks)}
-    for field, (name, question) in DEAD_NODE_QUESTIONS.items():
-        if is_needed.get(field):
-            yield choice(field, f"{reasons[name]}\n{question}" if name in reasons else "", check=name)
-
-
-def untested_consents(checks: Iterable[Check]) -> Iterator[PlanChoiceView]:
-    """Yield a consent for each untested part that blocks."""
-    for name, check in {
-        check.name: check for check in checks if check.needs_consent and check.blocks
-    }.items():
-        question = f"{check.message}\nAccept the untested part “{name}”?"
-        yield choice("accept_untested", question, item=name, check=name)
-
-
-def untested_parts(checks: Sequence[Check]) -> Sequence[Untested]:
-    """Return the untested parts of a rebuild whose checks need the operator's consent."""
-    return [Untested(check.name) for check in checks if check.needs_consent]
-
-
 # --- losses ---
 
 
@@ -249,11 +185,13 @@ def interruptions(report: PreflightReport) -> Sections:
 
 
 def restore_losses(preview: RestorePreview | None, lost: str = "Lost") -> Sections:
-    """Return the sections with what does not come back as it was. `lost` is the title of the last one."""
+    """Return the sections with what does not come back as it was. `lost` is the title of the last one.
+
+    What every system has is only in the details.
+    """
 
     def lines(*items: PreviewItem) -> list[str]:
-        # What every system has differs only in its size.
-        return [without_size(str(item)) if item.is_usual else str(item) for item in items]
+        return [str(item) for item in items if not item.is_usual]
 
     if preview is None:
         return {}
@@ -315,14 +253,17 @@ def merged_plan(
     """
     checks = merged_checks({host: plan["checks"] for host, plan in by_host.items()})
     refusals = [plan["message"] for plan in by_host.values() if plan["verdict"] is Result.BLOCKED]
-    losses = [loss for plan in by_host.values() for loss in plan["as_shown"]["shown_losses"]]
+    pinned = {
+        field: [entry for plan in by_host.values() for entry in plan["as_shown"].get(field, ())]
+        for field in ("shown_losses", "pool_disks")
+    }
     return plan_view(
         checks,
         " ".join(refusals) or passed,
         choices=choices(checks),
         losses=merged_sections({host: plan["losses"] for host, plan in by_host.items()}),
         details=merged_sections({host: plan["details"] for host, plan in by_host.items()}),
-        as_shown={"shown_losses": losses},
+        as_shown=pinned if pinned["pool_disks"] else {"shown_losses": pinned["shown_losses"]},
     ) | {
         "findings": merged_checks({host: plan["findings"] for host, plan in by_host.items()}),
         "overridable": False,

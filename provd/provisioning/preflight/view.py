@@ -20,6 +20,8 @@ from provd.domain.provisioning.restore import Restore, describe_root_password
 from provd.domain.text.channels import use_option
 from provd.host_os.restore.preview import PreviewItem, RestorePreview
 from provd.provisioning.preflight.checks.data.restore import rebuild_forecast
+from provd.provisioning.preflight.checks.joining.profile_storage import pool_disks
+from provd.provisioning.preflight.choices import choice, untested_consents, untested_parts
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.losses import configured_disks, erased_disks
 from provd.provisioning.preflight.plan import (
@@ -27,24 +29,16 @@ from provd.provisioning.preflight.plan import (
     PlanChoiceView,
     Sections,
     check_views,
-    choice,
     interruptions,
     pinned_losses,
     plan_view,
     restore_details,
     restore_losses,
-    untested_consents,
-    untested_parts,
 )
 from provd.provisioning.preflight.plan_rows import rebuild_rows
 from provd.provisioning.preflight.run import PreflightReport
 from provd.store.database import timestamp
 
-RESTORES = {
-    "everything": "Everything: also added packages, users and files",
-    "essentials": "Essentials: what the cluster and the guests need",
-    "clean": "Clean: nothing of the old system",
-}
 _KEEP_PASSWORD = use_option("--keep-root-password", '"keep_root_password": true', "Keep the root password")
 
 
@@ -156,13 +150,17 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
     disks = erased_disks(facts)
     migrating = _labels(move.guest for move in guests.moves) if facts.choices.drain else ""
     way_back = (check for check in report.checks if (check.name, check.result) == ("way back", Result.OK))
-    pinned = {"disks": serials, "backup_storage": storage}
+    for_pools = pool_disks(facts)
+    pinned = {"disks": serials, "backup_storage": storage, "pool_disks": for_pools}
+    is_password_lost = not (password["is_kept"] or facts.is_first_installation)
     plan = plan_view(
         check_views(report.checks),
         report.message,
         choices=[
-            *(_node_choices(report, facts, password) if facts.cluster_node is not None else ()),
+            *_migration_choice(report, facts),
+            *_restore_choices(report, facts, password),
             *_guest_choices(report, facts, restarting, backed_up),
+            *_storage_choice(backups),
             *untested_consents(report.checks),
         ],
         still_blocked=(check.name for check in report.missing.remaining),
@@ -175,17 +173,18 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
             "Install" if facts.is_first_installation else "Rebuild": [_what_happens(report.hostname, facts)],
             "Settings": plan_lines(rows),
             "Way back": [f"{check.message} {check.advice}".strip() for check in way_back],
-            **password_section(password),
+            **({} if is_password_lost else password_section(password)),
         },
         losses={
             "Migrated": [migrating] if migrating else [],
             **interruptions(report),
             **restore_losses(forecast),
+            **(password_section(password) if is_password_lost else {}),
         },
         details=restore_details(forecast),
         steps=steps,
         effect=f"This erases {', '.join(disks) or 'the disk'} of {report.hostname}"
-        f"{discarded_clause(report, facts)}.",
+        f"{discarded_clause(report, facts.guests)}.{uses_for_pools(for_pools)}",
         as_shown={field: value for field, value in pinned.items() if value} | pinned_losses(report),
     )
     return {
@@ -213,7 +212,7 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
         "back_up_guests": facts.choices.final_backup_plan is not None,
         "backup_storage": storage,
         "backup_storages": list(backups.choices) if backups else [],
-        "can_move_guests": evolve(facts, choices=evolve(facts.choices, drain=True)).drains,
+        "can_move_guests": _can_move_guests(facts),
         "drain": facts.choices.drain,
         "can_drain": facts.credentials.ssh_key and facts.cluster_node is not None,
         "restart_guests": facts.choices.restart_guests,
@@ -235,16 +234,38 @@ def _what_happens(name: str, facts: RebuildFacts) -> str:
     return f"{name} boots the installer, leaves the cluster, is installed, and joins it again."
 
 
-def _node_choices(
+def uses_for_pools(disks: Sequence[str]) -> str:
+    """Return the sentence, after a space, that names the blank disks of new pools, if there are any."""
+    return f" It uses the blank disks {', '.join(disks)} for data." if disks else ""
+
+
+def _can_move_guests(facts: RebuildFacts) -> bool:
+    return evolve(facts, choices=evolve(facts.choices, drain=True)).drains
+
+
+def _migration_choice(report: PreflightReport, facts: RebuildFacts) -> Iterator[PlanChoiceView]:
+    """Yield the choice whether the guests of a node migrate. It is a consent if that is off by default."""
+    is_missing = "drain" in report.missing.names
+    is_unread = any((check.name, check.result) == ("guests", Result.UNKNOWN) for check in report.checks)
+    if is_missing or (_can_move_guests(facts) if facts.guests else is_unread):
+        question = f"Migrate its guests, and bring them back: {_labels(facts.guests)}?"
+        yield choice(
+            "drain",
+            None if is_missing else facts.choices.drain,
+            label="Its guests",
+            options={"true": "Migrate them away and back", "false": "Discard them, losing local disks"},
+            default=True,
+            **{"question": question, "check": "guests"} if is_missing else {},
+        )
+
+
+def _restore_choices(
     report: PreflightReport, facts: RebuildFacts, password: RootPasswordView
 ) -> Iterator[PlanChoiceView]:
-    """Yield the choices about a node: whether its guests migrate if that is off, and what it gets back."""
-    if "drain" in report.missing.names:
-        question = f"Migrate its guests, and bring them back: {_labels(facts.guests)}?"
-        yield choice("drain", question, value=None, default=True, check="guests")
-    restore = facts.restoration.restore
-    yield choice("restore", "What does it get back?", value=restore, default=restore, options=RESTORES)
-    yield from password_choices(report.hostname, password)
+    """Yield the choices about what comes back from the old system, if there is one."""
+    if facts.cluster_node is not None or facts.restoration.forecast is not None:
+        yield choice("restore", facts.restoration.restore, question="What does it get back?")
+        yield from password_choices(report.hostname, password)
 
 
 def _guest_choices(
@@ -252,24 +273,37 @@ def _guest_choices(
 ) -> Iterator[PlanChoiceView]:
     """Yield the consents to the restarts and backups that the guests need."""
     needed = dict.fromkeys(report.missing.names, "guests")
-    if not facts.choices.restart_guests and (restarting or "restart_guests" in needed):
+    if restarting or "restart_guests" in needed:
         question = f"These guests cannot migrate live: {_labels(restarting)}. May they restart?"
-        check = needed.get("restart_guests", "")
         yield choice(
-            "restart_guests", question if restarting else "", default=True, check=check, follows=True
-        )
-    has_reason = bool(backed_up) or facts.is_only_node
-    if facts.choices.final_backup_plan is None and (has_reason or "back_up_guests" in needed):
-        named = _labels(backed_up) or "none needs one"
-        question = f"Guests that cannot migrate go through a backup, and are off meanwhile: {named}. Do that?"
-        check = needed.get("back_up_guests", "")
-        yield choice(
-            "back_up_guests",
-            question if has_reason else "",
-            default=facts.is_only_node,
-            check=check,
+            "restart_guests",
+            facts.choices.restart_guests,
+            question=question if restarting else "",
+            default=True,
+            check=needed.get("restart_guests", ""),
             follows=True,
         )
+    has_reason = bool(backed_up) or facts.is_only_node
+    if has_reason or "back_up_guests" in needed:
+        named = _labels(backed_up) or "none needs one"
+        question = f"Guests that cannot migrate go through a backup, and are off meanwhile: {named}. Do that?"
+        yield choice(
+            "back_up_guests",
+            facts.choices.final_backup_plan is not None,
+            label=f"Guests that cannot migrate go through a backup: {named}",
+            within="drain",
+            question=question if has_reason else "",
+            default=facts.is_only_node,
+            check=needed.get("back_up_guests", ""),
+            follows=True,
+        )
+
+
+def _storage_choice(backups: BackupPlan | None) -> Iterator[PlanChoiceView]:
+    """Yield the choice among the storages that are fit for the backups of guests."""
+    if backups and backups.choices:
+        options = {name: name for name in sorted(backups.choices)}
+        yield choice("backup_storage", backups.decided().storage, options=options)
 
 
 def root_password_view(facts: RebuildFacts) -> RootPasswordView:
@@ -300,10 +334,8 @@ def password_section(password: RootPasswordView) -> Sections:
 def password_choices(name: str, password: RootPasswordView) -> Iterator[PlanChoiceView]:
     """Yield the choice whether root keeps its password, if it can."""
     if password["can_keep"]:
-        is_kept = password["is_kept"]
-        yield choice(
-            "keep_root_password", f"Keep the root password of {name}?", value=is_kept, default=is_kept
-        )
+        question = f"Keep the root password of {name}?"
+        yield choice("keep_root_password", password["is_kept"], question=question, within="restore")
 
 
 def discarded_guests_view(report: PreflightReport) -> Sequence[GivenUpView]:
@@ -319,12 +351,12 @@ def discarded_guests_view(report: PreflightReport) -> Sequence[GivenUpView]:
     ]
 
 
-def discarded_clause(report: PreflightReport, facts: RebuildFacts) -> str:
+def discarded_clause(report: PreflightReport, guests: Iterable[Guest] = ()) -> str:
     """Return the end of a sentence that names the guests that an override discards, or an empty text."""
     if named := ", ".join(guest["text"] for guest in discarded_guests_view(report)):
         return f", and discards the guests {named}"
     if any(check.name == "guests" and not check.final for check in report.blockers):
-        return f", and discards its guests {_labels(facts.guests)}".rstrip()
+        return f", and discards its guests {_labels(guests)}".rstrip()
     return ""
 
 

@@ -25,16 +25,7 @@ def _start(
 ) -> None:
     """Record the start of a retry from the join. Raises `Conflict` if no temporary key was kept for that."""
     if rejoins.of(change.db, host.id, change.at) is None:
-        is_joined = host.state is State.FAILED and join.has_joined(change.db, host.id)
-        advice = (
-            f"It has joined the cluster. {join.MARK_AS_READY}"
-            if is_joined
-            else "Rebuild, replace or add it again."
-        )
-        raise Conflict(
-            f"the join of {host.hostname} cannot be retried: it did not fail within the last day, or "
-            f"provd's temporary key was removed from the host. {advice}"
-        )
+        raise Conflict(f"the join of {host.hostname} can no longer be retried")
     change.fact(host.id, Fact.REJOIN_STARTED, f"retry from join started by {operation.started_by}")
 
 

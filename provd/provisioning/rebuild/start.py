@@ -8,12 +8,13 @@ from cattrs import override
 
 from provd.cluster.final_backup.plan import BackupPlan
 from provd.cluster.ok_to_stop.replication import jobs_of
+from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.checks import Result
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import parse_disk
-from provd.domain.errors import Conflict, Invalid
+from provd.domain.errors import Conflict, Invalid, ProvdError
 from provd.domain.guests.final_backup import FinalBackupPlan
-from provd.domain.hosts import HostId
+from provd.domain.hosts import Host, HostId
 from provd.domain.operations import LONGEST_TEST_MINUTES, Guests, Kind, Operation, Safeguards
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.printable import AnyText
@@ -24,6 +25,7 @@ from provd.provisioning.needs_live_system import LiveImages
 from provd.provisioning.preflight.checks.data.disk_data import guarded_selection
 from provd.provisioning.preflight.checks.installer.installation import accepted_boot_doubts
 from provd.provisioning.preflight.checks.joining.new_node import takes_repository
+from provd.provisioning.preflight.checks.joining.profile_storage import can_confirm
 from provd.provisioning.preflight.checks.joining.qdevice import has_qdevice
 from provd.provisioning.preflight.checks.joining.storage import adds_storage
 from provd.provisioning.preflight.checks.leaving.ceph import runs_ceph
@@ -40,6 +42,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.store.cluster import baselines
 from provd.store.host_changes import AppState
+from provd.store.host_os import data_pools
 from provd.store.recovery import move
 
 
@@ -79,6 +82,8 @@ class RebuildRequest:
     unless provd has installed it."""
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that a dry run lists in `untested`."""
+    pool_disks: tuple[str, ...] = ()
+    """Your consent to data pools on these blank disks of a new host, from `as_shown` of a dry run."""
     shown_losses: tuple[AnyText, ...] | None = None
     """From `as_shown` of a dry run. With it, a start that would lose more gets status 409."""
 
@@ -95,13 +100,22 @@ class RebuildStarter:
     operations: Operations
     live_images: LiveImages
 
-    async def check(self, host_id: HostId, request: RebuildRequest) -> tuple[PreflightReport, RebuildFacts]:
+    async def check(
+        self,
+        host_id: HostId,
+        request: RebuildRequest,
+        *,
+        confirmed: Host | None = None,
+        new_cluster: str = "",
+    ) -> tuple[PreflightReport, RebuildFacts]:
         """Run the preflight checks of a rebuild without starting it, and return the report and the facts.
 
-        A report that blocks has all options that the request lacks. Raises `Invalid`, and `Conflict` if provd
-        cannot test the hardware or the host is being moved.
+        Each way to install a host gets its plan here. `confirmed` is the host as the owner has set it up for
+        its inspected machine, and `new_cluster` a cluster that is not planned yet. A report that blocks has
+        all options that the request lacks. Raises `Invalid`, and `Conflict` if provd cannot test the hardware
+        or the host is being moved.
         """
-        report, facts = await self._run_checks(host_id, request)
+        report, facts = await self._run_checks(host_id, request, confirmed, new_cluster)
         return await self._with_missing_options(request, report, facts), facts
 
     async def _with_missing_options(
@@ -115,12 +129,13 @@ class RebuildStarter:
         return evolve(report, checks=with_timeouts(report.checks, report.hostname, timeouts))
 
     async def _run_checks(
-        self, host_id: HostId, request: RebuildRequest
+        self, host_id: HostId, request: RebuildRequest, confirmed: Host | None = None, new_cluster: str = ""
     ) -> tuple[PreflightReport, RebuildFacts]:
         if not 0 <= request.test_minutes <= LONGEST_TEST_MINUTES:
             raise Invalid(f"must be between 0 and {LONGEST_TEST_MINUTES}", "test_minutes")
         if request.test_minutes:
-            self.require_test(host_id)
+            host = self.app_state.host(host_id)
+            self.app_state.store.read(lambda db: self.live_images.require_test(db, host))
         if self.app_state.store.read(lambda db: move.of(db, host_id)) is not None:
             name = self.app_state.host(host_id).hostname
             raise Conflict(f"{name} is being moved, and keeps its old disk. See `provd host move {name}`")
@@ -136,19 +151,17 @@ class RebuildStarter:
             disks=request.disks,
             restore=request.restore,
             keep_root_password=request.keep_root_password,
+            future=confirmed,
+            new_cluster=new_cluster,
         )
         choices = evolve(
             facts.choices,
             accept_untested=request.accept_untested,
-            vouches_for_machine=request.trust_first_machine,
+            vouches_for_machine=request.trust_first_machine or confirmed is not None,
+            chooses_system=confirmed is not None,
         )
         facts = evolve(facts, choices=choices)
         return with_rebuild_losses(run_checks(facts), facts), facts
-
-    def require_test(self, host_id: HostId) -> None:
-        """Raise `Conflict` unless the host can test its hardware before the installation."""
-        host = self.app_state.host(host_id)
-        self.app_state.store.read(lambda db: self.live_images.require_test(db, host))
 
     async def start(
         self, host_id: HostId, request: RebuildRequest, by: str, *, in_rollout: bool = False
@@ -183,7 +196,29 @@ class RebuildStarter:
         operation = await self.operations.start(host_id, Kind.REBUILD, by, options)
         if request.cluster_password is not None:
             self.passwords.give(operation.id, request.cluster_password)
+        if disks := list(filter(can_confirm, request.pool_disks)):
+            await self.app_state.store.write(lambda db: data_pools.confirm(db, operation.id, disks))
         return operation
+
+    async def start_each(
+        self, host_ids: Sequence[HostId], request: RebuildRequest, by: str
+    ) -> tuple[list[Operation], list[str]]:
+        """Start a rebuild of each host. Returns those operations, and why each other one has not started.
+
+        If the first one is refused, that is raised, and nothing starts.
+        """
+        started = [await self.start(host_ids[0], request, by)]
+        refusals = []
+        for host_id in host_ids[1:]:
+            try:
+                started.append(await self.start(host_id, request, by))
+            except ProvdError as exc:
+                refusals.append(str(exc))
+                event = Event.REBUILD_NOT_STARTED
+                await self.app_state.note(
+                    NewActivity(event=event, message=str(exc), level=Level.WARNING, host_id=host_id)
+                )
+        return started, refusals
 
     async def _require_same_system(self, facts: RebuildFacts) -> None:
         """Raise `Conflict` if the node was reinstalled or has left the cluster since its rollout began.
@@ -206,14 +241,14 @@ class RebuildStarter:
 
     async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, RebuildFacts]:
         """Run the preflight checks for one node of a rollout, with the rollout's options."""
-        return await self._run_checks(host_id, _node_request(options))
+        return await self._run_checks(host_id, node_request(options))
 
     async def start_node(self, host_id: HostId, by: str, options: Rollout) -> Operation:
         """Start the rebuild of one node of a rollout, with the rollout's options."""
-        return await self.start(host_id, _node_request(options), by, in_rollout=True)
+        return await self.start(host_id, node_request(options), by, in_rollout=True)
 
 
-def _node_request(options: NodeOptions) -> RebuildRequest:
+def node_request(options: NodeOptions) -> RebuildRequest:
     """Return the rebuild request for a node of a rollout, which always moves its guests away first."""
     return RebuildRequest(
         drain=True,

@@ -24,12 +24,15 @@ _LEAD_TO_MORE = frozenset(
 """The steps whose repair runs others that change the node, so that their title would say too little."""
 
 
-def repair_label(unfinished: Iterable[str]) -> str:
+def repair_label(unfinished: Iterable[str], *, joins: bool = False) -> str:
     """Return the label of the button that repairs a host with the unfinished steps of these names.
 
-    Without any, a repair is only possible for a failed host whose old system is back.
+    `joins` means a failed join. Without either, a repair is only possible for a failed host whose old
+    system is back.
     """
     steps = frozenset(unfinished)
+    if joins:
+        return "Finish the setup"
     if not steps:
         return "Mark as ready"
     if unfinished_steps.RETURN_OLD_SYSTEM in steps:

@@ -25,6 +25,7 @@ from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Situation, Step
 from provd.provisioning.rebuild.steps import gpu, offline_install, restore, set_up, start_infrastructure
+from provd.provisioning.rebuild.steps.join import MARK_AS_READY, has_joined
 from provd.provisioning.rebuild.steps.other_nodes import TAKE_REPOSITORY
 from provd.provisioning.rebuild.steps.root_volume import GROW_ROOT
 from provd.provisioning.rebuild.steps.start_infrastructure import needing_uplink
@@ -117,11 +118,16 @@ def why_no_repair(db: Db, access: ClusterAccess, host: Host) -> str:
     unfinished = unfinished_steps.steps(db, host.id)
     has_way_back = way_back.has_failed_early(db, host)
     has_work = any(step.name in unfinished for step in REPAIRS) or holds.without_step(db, host.id)
+    if host.state is State.FAILED and not has_way_back:
+        if has_joined(db, host.id):
+            return f"{host.hostname} has failed, but it has joined the cluster. {MARK_AS_READY}"
+        return (
+            f"{host.hostname} has failed, and its join cannot be retried: it did not fail within the last "
+            "day, or provd's temporary key was removed from the host. Rebuild, replace or add it again. If "
+            "it works, mark it as ready"
+        )
     if not has_way_back and not has_work:
         return f"{host.hostname} has no unfinished step that provd can repair{_other_way(host, unfinished)}"
-    if host.state is State.FAILED and not has_way_back:
-        first = "retry from join" if host.retry_until is not None else "rebuild or replace it"
-        return f"{host.hostname} has failed: {first}, which also resolves this. If it works, mark it as ready"
     return "" if access.joins(host) and access.credentials.key is not None else NEEDS_KEY
 
 
@@ -168,6 +174,7 @@ def _start_repair(
     """Log the start of a repair, or raise `Conflict` if the host cannot be repaired."""
     if reason := why_no_repair(change.db, services.access, host):
         raise Conflict(reason)
+    data_pools.confirm(change.db, operation.id, options.pool_disks)
     message = f"repair started by {operation.started_by}"
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
 

@@ -9,6 +9,8 @@ from provd.domain.operations import OperationOptions
 class RepairOptions(OperationOptions):
     only: frozenset[str] | None = None
     """The unfinished steps to repair. None means all."""
+    pool_disks: tuple[str, ...] = ()
+    """The blank disks that the owner has confirmed for new pools."""
 
     def steps_to_finish(self, unfinished: frozenset[str]) -> frozenset[str]:
         """Return those of the unfinished steps that this repair covers."""

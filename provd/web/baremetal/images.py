@@ -18,7 +18,6 @@ from provd.baremetal.images.library import ImageLibrary
 from provd.baremetal.images.tools import ToolKind, Tools
 from provd.baremetal.images.uploads import LARGEST_CHUNK, Upload, WrongOffset
 from provd.baremetal.installer.memory import memory_needed
-from provd.store import hosts
 from provd.store.images import Image
 from provd.web.http.endpoints import Accepted, Created, Header, endpoint
 from provd.web.http.errors import refusal
@@ -290,7 +289,6 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
             uploads=all_uploads(jobs),
             directory=library.directory,
             selftests=pages.store.read(selftest_views),
-            hostnames=sorted(pages.store.read(hosts.hostnames)),
             like=request.args.get("like"),
         )
 

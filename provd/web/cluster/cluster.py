@@ -1,26 +1,35 @@
 """The cluster page and its API."""
 
-from collections.abc import Sequence
 from typing import Annotated, TypedDict
 
 from quart import Blueprint, Response, abort, g
 
 from provd.cluster.monitor import SnapshotView, cluster_report_view
+from provd.domain.checks import Result
 from provd.domain.cluster.cluster import cluster_label
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.roles import Role
+from provd.domain.text.wording import counted
 from provd.parts import Parts
 from provd.provisioning.add.create_cluster import ClusterRequest
+from provd.provisioning.preflight.choices import SUBSCRIPTION_QUESTION, choice, choices_of
 from provd.store import hosts
 from provd.store.cluster import maintenance
 from provd.store.cluster.departures import LockHolder
 from provd.store.database import Db
 from provd.web.cluster.connection import connection_context
 from provd.web.cluster.infrastructure_guests import infrastructure_guests_context
-from provd.web.hosts.checked_hosts import CheckedHosts, checked_hosts
 from provd.web.hosts.host_views import record_page
 from provd.web.http.endpoints import Accepted, endpoint
-from provd.web.json_views import HostView, OperationView, Time, operation_view, rfc3339
+from provd.web.json_views import HostView, Time, rfc3339
+from provd.web.plans import DryRun, show_plan
+from provd.web.provisioning.rebuild import (
+    CheckedHosts,
+    StartedHosts,
+    plan_of_hosts,
+    rebuild_plan,
+    started_hosts,
+)
 from provd.web.rendering import Pages
 from provd.web.updates.current_steps import current_steps
 from provd.web.updates.rollout import rollout_view
@@ -41,10 +50,6 @@ class ClusterView(SnapshotView):
     lock: LockView | None
     busy: bool
     """A check is running."""
-
-
-class NewClusterView(TypedDict):
-    operations: Sequence[OperationView]
 
 
 class PlannedView(TypedDict):
@@ -85,16 +90,29 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @routes.post("/api/cluster/create")
     @endpoint
     async def create_cluster(
-        body: ClusterRequest,
-        *,
-        dry_run: Annotated[bool, "Only check whether the hosts can be installed."] = False,
-    ) -> Accepted[NewClusterView] | CheckedHosts | Response:
+        body: ClusterRequest, *, dry_run: DryRun = False
+    ) -> Accepted[StartedHosts] | CheckedHosts | Response:
         """Erase hosts, install them and create a cluster with them."""
+        creator = parts.provisioning.cluster_creator
+        rebuild = body.for_each_host
         if not dry_run:
-            started = await parts.provisioning.cluster_creator.start(body, g.actor)
-            return Accepted({"operations": [operation_view(parts, operation) for operation in started]})
-        reports = await parts.provisioning.cluster_creator.check(body)
-        return checked_hosts(reports, whole_cluster=body.name, verb="create")
+            return started_hosts(parts, *await creator.start(body, rebuild, g.actor))
+        hosts = [rebuild_plan(parts, rebuild, checked) for checked in await creator.check(body, rebuild)]
+        is_blocked = any(host["verdict"] is Result.BLOCKED for host in hosts)
+        choices = [
+            choice("subscription", body.subscription, question="" if is_blocked else SUBSCRIPTION_QUESTION),
+            *choices_of(body, "test_minutes"),
+        ]
+        plan = plan_of_hosts(hosts, "All hosts can be installed.", lambda _: choices, body.name)
+        plan |= {
+            "changes": {
+                "Create": ["The first host creates the cluster. The others join it."],
+                **plan["changes"],
+            },
+            "question": f"Create the cluster {body.name}?",
+        }
+        button = f"Erase {counted(hosts, 'host')} and create the cluster"
+        return await show_plan(plan, plan["question"], button, typed=body.name, keeps=["name", "hosts"])
 
     @routes.delete("/api/cluster/create")
     @endpoint
@@ -133,7 +151,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             rollout=rollout_view(parts),
             steps=parts.store.read_cached(current_steps),
             renewable=rebuildable_node_views(parts),
-            checked=(),
             **infrastructure_guests_context(parts),
             **connection_context(parts),
             hosts=[] if parts.proxmox.access.exists else parts.store.read(candidates),

@@ -53,8 +53,8 @@ async def _sources(parts: Parts) -> ReportSources:
     The report is written in a thread, and the daemon's parts belong to the event loop, so the callbacks
     switch back to it.
     """
+    last = parts.monitoring.cluster_monitor.last  # The doctor's check replaces it, also if it fails.
     doctor = await parts.admin.doctor.recent()
-    last = parts.monitoring.cluster_monitor.last
 
     def secrets(operation: Operation | None) -> list[Secret]:
         """Fetch the secrets in the daemon's memory from the event loop. Call it from the report's thread."""

@@ -10,21 +10,17 @@ from quart import Blueprint, Response, g
 
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import HostId, HostOptions, Mac
-from provd.domain.operations import Kind, Operation
 from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.provisioning.hosts.server_type import is_placeholder
 from provd.provisioning.preflight.plan import check_views
 from provd.provisioning.preflight.run import BlockedByChecks, OutdatedPlan
-from provd.provisioning.preflight.view import PreflightView, report_view
-from provd.provisioning.rebuild.start import RebuildRequest, options_of
 from provd.status.waits import delay_of
 from provd.store import hosts, operations
 from provd.store.baremetal import hardware
 from provd.store.host_options import options_to_json
 from provd.web.hosts.edit import tagged_host_view
 from provd.web.hosts.hardware import HardwareView, hardware_views
-from provd.web.hosts.host import rebuild_dialog
 from provd.web.hosts.host_views import (
     DelayView,
     HostRecord,
@@ -44,11 +40,10 @@ from provd.web.json_views import (
     OperationView,
     ServerTypeView,
     SightingView,
-    operation_view,
     server_type_view,
     sighting_views,
 )
-from provd.web.rendering import fragment, wants_fragment
+from provd.web.plans import started
 
 HOSTS = 200
 """Default number of hosts in a list."""
@@ -229,7 +224,7 @@ def blueprint(parts: Parts) -> Blueprint:
             await check_password(parts, host_id, body.cluster_password)
             password = body.cluster_password
             erases = wipe is not None
-            return _started(
+            return started(
                 parts,
                 await parts.provisioning.decommission_starter.start(host.id, password, g.actor, wipe=erases),
             )
@@ -250,45 +245,6 @@ def blueprint(parts: Parts) -> Blueprint:
     async def mark_host_ready(host_id: HostId) -> HostView:
         """Mark a host as ready, for example after you repaired or installed it yourself."""
         return single_host_view(parts, await parts.recovery.ready_marker.mark(host_id, g.actor))
-
-    @api.post("/hosts/<id:host_id>/rejoin")
-    @endpoint
-    async def rejoin_host(host_id: HostId, body: PasswordRequest) -> Accepted[OperationView]:
-        """Retry a failed join without a new installation."""
-        await check_password(parts, host_id, body.cluster_password)
-        operation = await parts.operations.start(host_id, Kind.REJOIN, g.actor)
-        if body.cluster_password is not None:
-            parts.proxmox.passwords.give(operation.id, body.cluster_password)
-        return _started(parts, operation)
-
-    @api.post("/hosts/<id:host_id>/repair")
-    @endpoint
-    async def repair_host(host_id: HostId) -> Accepted[OperationView]:
-        """Resolve the unfinished steps of a running node: repeat failed steps, and bring its guests back."""
-        return _started(parts, await parts.operations.start(host_id, Kind.REPAIR, g.actor))
-
-    @api.post("/hosts/<id:host_id>/rebuild")
-    @endpoint
-    async def rebuild_host(
-        host_id: HostId,
-        body: RebuildRequest,
-        *,
-        dry_run: Annotated[bool, "Only check whether a rebuild is possible."] = False,
-    ) -> Accepted[OperationView] | PreflightView | Response:
-        """Erase a host and install it again.
-
-        A rebuild that is blocked gets status 409 with the blocking `checks`.
-        """
-        await check_password(parts, host_id, body.cluster_password)
-        if not dry_run:
-            return _started(parts, await parts.provisioning.rebuild_starter.start(host_id, body, g.actor))
-        report, facts = await parts.provisioning.rebuild_starter.check(host_id, body)
-        plan = parts.sequencer.plan(Kind.REBUILD, facts.host, options_of(body, report, facts))
-        view = report_view(report, facts, [row.title for row in plan])
-        if wants_fragment():
-            dialog = rebuild_dialog(parts, facts.host, view)
-            return fragment("hosts/rebuild-form.html", erases=view["disks"], **dialog)
-        return view
 
     @api.app_errorhandler(BlockedByChecks)
     async def blocked(error: BlockedByChecks) -> Response:
@@ -329,10 +285,6 @@ def blueprint(parts: Parts) -> Blueprint:
         }
 
     return api
-
-
-def _started(parts: Parts, operation: Operation) -> Accepted[OperationView]:
-    return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
 
 
 def _host_list(parts: Parts, records: Sequence[HostRecord], following: str | None) -> Response:

@@ -23,9 +23,9 @@ from provd.provisioning.hosts.host_check import host_version
 from provd.provisioning.progress.last_attempt import last_attempt
 from provd.provisioning.rebuild.steps.join import has_joined
 from provd.status.hosts import displayed_host
-from provd.status.waits import delay_of, lacks_password, needs_password
+from provd.status.waits import delay_of, lacks_password
 from provd.store import activity, operations
-from provd.store.baremetal import hardware, identities, rehearsals
+from provd.store.baremetal import hardware, rehearsals
 from provd.store.cluster import node_machines, way_back
 from provd.store.database import Db
 from provd.store.host_os import config_backup
@@ -37,10 +37,9 @@ from provd.web.hosts.host_views import single_host_view
 from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.refusals import refused_actions
 from provd.web.hosts.running_system import running_system
-from provd.web.json_views import View, activity_view, operation_view, rfc3339
+from provd.web.json_views import activity_view, operation_view, rfc3339
 from provd.web.operations.unfinished_steps import unfinished_steps_view
 from provd.web.provisioning.boot_progress import boot_progress_view
-from provd.web.provisioning.remove import removal_warnings
 from provd.web.provisioning.wipe import certificates
 from provd.web.recovery.dead_node import cost_of, next_step_of, outage_of
 from provd.web.recovery.failback import return_card
@@ -93,8 +92,10 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         system = running_system(parts, host)
         outage = outage_of(parts, host, facts.running)
         boot_choice = parts.server_types.boot_choice(host)
+        is_node = read(lambda db: node_machines.of_host(db, host)) is not None
         return page.draw(
-            **rebuild_dialog(parts, host),
+            host=single_host_view(parts, host),
+            verb="Install" if host.state is State.REGISTERED and not is_node else "Rebuild",
             version=read(lambda db: host_version(db, host)),
             machines=undecided_machines(parts, host.id),
             snapshots=config_backups_view(parts, host),
@@ -104,7 +105,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             outage=outage,
             next_step=next_step_of(parts, host, outage),
             cost=cost_of(parts, host),
-            forgets=removal_warnings(parts, host),
             move=move_view(parts, host),
             pending=node_updates_view(parts, host),
             outlook=summary,
@@ -119,7 +119,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             and read(parts.baremetal.installer_access.find_live_image) is not None,
             boot_mode=boot_choice,
             boot_modes=BOOT_MODES,
-            can_drain=parts.proxmox.access.credentials.key is not None,
             blocked=blocked_actions(facts),
             refused=refused_actions(parts, host),
             type_name=f"{server_type.display_name} ({server_type.key})" if server_type else host.server_type,
@@ -150,7 +149,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             discoveries=DISCOVERIES,
             local_boots=LOCAL_BOOTS,
             products=tuple(Product),
-            wipe=None,
             type_names={key: choice.display_name for key, choice in parts.server_types.current.items()},
             certificates=certificates(parts, host.id),
             power_actions=power_actions(parts, host),
@@ -197,26 +195,6 @@ def is_foreign_node(parts: Parts, host: Host) -> bool:
     """Whether the host seems to be a cluster node that provd has not installed."""
     cluster = parts.monitoring.cluster_monitor.cluster
     return host.state is State.REGISTERED and cluster is not None and cluster.node(host.hostname) is not None
-
-
-def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> dict[str, object]:
-    """Return the variables for `rebuild-form.html`. Without `preflight`, its checks are still running."""
-    host = displayed_host(parts, host)
-    is_node = (
-        preflight["member"] if preflight else parts.store.read(lambda db: node_machines.of_host(db, host))
-    )
-    return {
-        "host": single_host_view(parts, host),
-        "verb": "Install" if host.state is State.REGISTERED and not is_node else "Rebuild",
-        "preflight": preflight,
-        "pinned": parts.store.read(lambda db: config_backup.pinned(db, host.id)),
-        "was_replaced": parts.store.read(lambda db: operations.last_kind(db, host.id)) is Kind.REPLACE,
-        "needs_password": needs_password(parts, host),
-        "takes_password": parts.proxmox.passwords.is_asked_for and parts.proxmox.access.joins(host),
-        "must_confirm": parts.proxmox.access.must_confirm(host)
-        and not parts.store.read(lambda db: identities.get(db, host.id)).confirmed,
-        "existing_node": parts.proxmox.access.section.existing_node,
-    }
 
 
 def note_of(db: Db, host: Host) -> str:

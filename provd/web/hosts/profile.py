@@ -1,23 +1,28 @@
 """Shows how running nodes differ from their profiles, and applies a profile."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Annotated, TypedDict
 
 import trio
 from attrs import frozen
 from quart import Blueprint, Response, g
 
+from provd.domain.checks import Result
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.operations import Kind
+from provd.domain.text.wording import counted, listed
 from provd.host_os.profile.host_setup import Comparison
 from provd.parts import Parts
+from provd.provisioning.preflight.plan import OperationPlanView, plan_view
+from provd.provisioning.preflight.view import uses_for_pools
 from provd.recovery.repair.operation import why_no_profile
 from provd.recovery.repair.options import ProfileOptions
 from provd.store import hosts, operations
 from provd.store.database import now
 from provd.web.http.endpoints import Accepted, endpoint
-from provd.web.json_views import OperationView, operation_view
+from provd.web.json_views import OperationView
+from provd.web.plans import DryRun, show_plan, started
 from provd.web.rendering import fragment, wants_fragment
 
 AT_ONCE = 8
@@ -34,7 +39,7 @@ class DifferenceView(TypedDict):
     """Why provd does not make this change, and what you can do."""
 
 
-class DriftView(TypedDict):
+class DriftView(OperationPlanView):
     host_id: HostId
     hostname: str
     differences: Sequence[DifferenceView]
@@ -69,6 +74,12 @@ def blueprint(parts: Parts) -> Blueprint:
     """Return the API routes for profiles."""
     routes = Blueprint("profile", __name__, url_prefix="/api")
 
+    async def drift_of(host_id: HostId) -> DriftView:
+        host = parts.app_state.host(host_id)
+        if reason := why_no_profile(parts.proxmox.access, host):
+            raise Conflict(reason)
+        return await _drift_view(parts, host)
+
     @routes.get("/drift")
     @endpoint
     async def list_drift() -> DriftList:
@@ -92,10 +103,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_drift(host_id: HostId) -> DriftView | Response:
         """Read a running node, and show how it differs from its profile. Nothing changes."""
-        host = parts.app_state.host(host_id)
-        if reason := why_no_profile(parts.proxmox.access, host):
-            raise Conflict(reason)
-        view = await _drift_view(parts, host)
+        view = await drift_of(host_id)
         return fragment("hosts/drift.html", drift=view, checked_at=now()) if wants_fragment() else view
 
     @routes.post("/hosts/<id:host_id>/apply-profile")
@@ -105,13 +113,17 @@ def blueprint(parts: Parts) -> Blueprint:
         body: ProfileRequest,
         *,
         only_repository: Annotated[bool, "Apply only `repositories: no-subscription`."] = False,
-    ) -> Accepted[OperationView]:
+        dry_run: DryRun = False,
+    ) -> Accepted[OperationView] | DriftView | Response:
         """Apply the profile of a running cluster node again. Changes only what differs."""
         if not only_repository and (why := parts.server_types.why_undescribed(parts.app_state.host(host_id))):
             raise Conflict(why)
+        if dry_run:
+            plan = await drift_of(host_id)
+            return await show_plan(plan, plan["question"], "Apply profile", manual="profile")
         options = ProfileOptions(only_repository=only_repository, pool_disks=body.pool_disks)
         operation = await parts.operations.start(host_id, Kind.PROFILE, g.actor, options)
-        return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
+        return started(parts, operation)
 
     @routes.get("/operations/<id:operation_id>/script-output")
     @endpoint
@@ -123,11 +135,41 @@ def blueprint(parts: Parts) -> Blueprint:
     return routes
 
 
+def _lines(found: Comparison) -> Iterator[str]:
+    """Yield each difference with its old and new value, and what provd could not compare."""
+    for drift in found.differences:
+        yield f"{drift.setting}: {drift.old or 'none'} → {drift.new or 'none'}"
+        if drift.obstacle:
+            yield f"  Not possible: {drift.obstacle}"
+    if found.reboot_for:
+        yield f"It needs a reboot, for {listed(found.reboot_for, 6)}."
+    if found.script:
+        yield f"The script {found.script} has run in this version."
+    yield from (f"Not compared: {reason}" for reason in found.unread)
+
+
 async def _drift_view(parts: Parts, host: Host) -> DriftView:
     """Compare a node with its profile. One on which an operation runs is not read."""
     why = parts.store.read(lambda db: operations.busy(db, host)) or parts.server_types.why_undescribed(host)
     found = Comparison(unread=[why]) if why else await parts.host_os.setup.compare(host)
+    name = host.hostname
+    summary = (
+        f"{name} was not compared completely." if found.unread else f"{name} is as its profile describes."
+    )
+    if found.differences:
+        summary = f"{name} has {counted(found.differences, 'difference')} from its profile."
+    plan = plan_view(
+        [],
+        summary,
+        changes={name: list(_lines(found))},
+        effect="This changes what differs, and runs the profile's script if it has one. It does not reboot "
+        f"{name}.{uses_for_pools(found.pool_disks)}",
+        question=f"Apply the profile to {name}?",
+        as_shown={"pool_disks": found.pool_disks},
+    )
     return {
+        **plan,
+        "verdict": Result.WARNING if found.unread or found.differences else Result.OK,
         "host_id": host.id,
         "hostname": host.hostname,
         "differences": [
@@ -136,6 +178,6 @@ async def _drift_view(parts: Parts, host: Host) -> DriftView:
         ],
         "unread": found.unread,
         "script": found.script,
-        "pool_disks": [disk for drift in found.differences for disk in drift.pool_disks],
+        "pool_disks": found.pool_disks,
         "reboot_for": found.reboot_for,
     }

@@ -16,14 +16,14 @@ from provd.store.recovery import move
 _ON_RUNNING_NODE = ("update", "restart", "maintenance", "end_maintenance", "move")
 _FOR_NODES = (*_ON_RUNNING_NODE, "ready")
 _ERASING = ("rebuild", "replace", "move")
-_SETTING_UP = ("profile", "retry", "repair")
+_SETTING_UP = ("profile", "repair")
 _BOOTING = ("rehearse", "inspect", "wipe")
 
 
 def refused_actions(parts: Parts, host: Host) -> dict[str, str]:
     """Return the reason for each action that a page must not offer now, as a sentence.
 
-    The keys are those of `Traits.again`, `ready`, `snapshot`, `retry`, `end_maintenance` and `dismiss STEP`.
+    The keys are those of `Traits.again`, `ready`, `snapshot`, `end_maintenance` and `dismiss STEP`.
     A running operation is not among the reasons.
     """
     name = host.hostname

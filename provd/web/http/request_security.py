@@ -165,7 +165,7 @@ ROUTES = (
     RouteClass(r"/hosts/{}/files", Plane.OPERATOR, 0, read=Role.ADMIN, page=True, secrets=True),
     # These name each host or guest.
     RouteClass(
-        r"/api/hosts/(apply|{}/(guests(/check)?|rebuild|recovery/check|rehearse|replace|rescue|return))"
+        r"/api/hosts/(apply|rebuild|{}/(guests(/check)?|install|rebuild|recovery/check|rehearse|replace|rescue|return))"
         r"|/api/hosts/{}/(maintenance|move|restart|update)|/api/cluster/(create|renewal|restart|update)",
         Plane.OPERATOR,
         1024 * KIB,

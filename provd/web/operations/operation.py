@@ -13,7 +13,7 @@ from provd.domain.updates.results import RECORDED_KINDS
 from provd.parts import Parts
 from provd.provisioning.progress.delays import ON_TIME
 from provd.provisioning.rebuild.steps.join import cannot_be_added_again
-from provd.status.waits import delay_of, needs_password
+from provd.status.waits import delay_of
 from provd.store import activity, operations
 from provd.store.updates import results
 from provd.web.hosts.host import note_of
@@ -90,7 +90,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             first=first,
             together=BLOCK,
             level=level if level in (Level.WARNING, Level.ERROR) else Level.INFO,
-            asks_password=host is not None and needs_password(parts, host),
             existing_node=parts.proxmox.access.section.existing_node,
         )
 

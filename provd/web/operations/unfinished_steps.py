@@ -14,7 +14,8 @@ from provd.parts import Parts
 from provd.recovery.repair.operation import why_no_repair
 from provd.status.maintenance import shutdown_check
 from provd.store import operations, unfinished_steps
-from provd.store.cluster import maintenance
+from provd.store.cluster import maintenance, rejoins
+from provd.store.database import now
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import LeftoverView, Time, rfc3339
 
@@ -26,6 +27,8 @@ class LeftoverList(TypedDict):
     """Empty while an operation runs on the host."""
     cannot_repair: str | None
     """Why a repair is not possible."""
+    has_failed_join: bool
+    """A repair then continues the installation from the join."""
     in_maintenance: bool
     """Then its end resolves what it has changed."""
     shutdown: CheckView | None
@@ -39,7 +42,10 @@ def unfinished_steps_view(parts: Parts, host: Host) -> LeftoverList:
     in_maintenance = parts.store.read(lambda db: maintenance.is_on(db, host.id))
     busy = parts.store.read(lambda db: operations.busy(db, host))
     steps = [] if busy else parts.store.read(lambda db: unfinished_steps.of(db, host.id))
-    obstacle = busy or parts.store.read(lambda db: why_no_repair(db, parts.proxmox.access, host))
+    joins = not busy and parts.store.read(lambda db: rejoins.of(db, host.id, now())) is not None
+    obstacle = (
+        "" if joins else busy or parts.store.read(lambda db: why_no_repair(db, parts.proxmox.access, host))
+    )
     watch = parts.monitoring.node_watch
     listing = watch.guests.latest
     shutdown = shutdown_check(parts, host.hostname, watch.reports()) if in_maintenance else None
@@ -50,6 +56,7 @@ def unfinished_steps_view(parts: Parts, host: Host) -> LeftoverList:
     return {
         "leftovers": [{"step": step.step, "message": with_doubt(step.message)} for step in steps],
         "cannot_repair": obstacle or None,
+        "has_failed_join": joins,
         "in_maintenance": in_maintenance,
         "shutdown": check_view(shutdown) if shutdown else None,
         "guests_checked_at": rfc3339(listing.at) if listing else None,

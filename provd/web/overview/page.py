@@ -211,7 +211,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             ),
             certificates=certificates(parts),
             existing_node=parts.proxmox.access.section.existing_node,
-            takes_password=parts.proxmox.access.exists and parts.proxmox.passwords.is_asked_for,
             concerns=alerts,
             accepted=accepted_views(parts),
         )

@@ -1,35 +1,44 @@
 """Inspects a new machine and installs it: the API, and the page *Add to cluster*."""
 
-from collections.abc import Sequence
-from typing import Annotated, TypedDict
+from collections.abc import Iterator, Sequence
+from typing import TypedDict
 
 from attrs import frozen
 from quart import Blueprint, Response, g
 
 from provd.domain.baremetal.inspection import Inspection
-from provd.domain.cluster.untested import Untested
+from provd.domain.checks import Result
+from provd.domain.disks.description import describe_contents, describe_disk
 from provd.domain.errors import NotFound
 from provd.domain.hosts import Host, HostId, Mac, OperationId, StaticAddress
 from provd.domain.operations import Operation, Outcome
-from provd.domain.provisioning.plan_rows import PlanRowView, plan_lines, plan_rows
-from provd.domain.provisioning.root_system import RootSystem, choices
+from provd.domain.provisioning.install_plan import RAIDS, InstallPlan
+from provd.domain.provisioning.plan_rows import PlanRowView, plan_rows
+from provd.domain.provisioning.root_system import MIRROR, SINGLE, RootSystem, choices
 from provd.parts import Parts
+from provd.provisioning.add.network_proposal import NetworkProposal
 from provd.provisioning.add.start import InstallCheck, InstallRequest
 from provd.provisioning.hosts.host_check import host_version
-from provd.provisioning.preflight.plan import (
-    OperationPlanView,
-    check_views,
-    plan_view,
-    untested_consents,
-    untested_parts,
+from provd.provisioning.preflight.choices import (
+    SUBSCRIPTION_QUESTION,
+    choice,
 )
+from provd.provisioning.preflight.plan import (
+    PlanChoiceView,
+)
+from provd.provisioning.preflight.view import PreflightView
 from provd.store import activity
 from provd.store.baremetal import inspections
 from provd.web.hosts.hardware import GpuView, gpu_views
 from provd.web.http.endpoints import Accepted, IfMatch, endpoint
-from provd.web.json_views import OperationView, operation_view
+from provd.web.json_views import OperationView
+from provd.web.plans import DryRun, show_plan, started
+from provd.web.provisioning.rebuild import rebuild_plan
 from provd.web.provisioning.system_disks import InspectedDiskView, inspected_disk_view
 from provd.web.rendering import Pages
+
+_RESERVE = "The node keeps its address. If that is from DHCP, reserve it in your router."
+_RAID_WORDS = {SINGLE: ": one disk, or a stripe that is lost with any of its disks", MIRROR: ": a mirror"}
 
 
 @frozen(kw_only=True)
@@ -69,17 +78,13 @@ class NetworkProposalView(TypedDict):
     message: str
 
 
-class InstallCheckView(OperationPlanView):
+class InstallCheckView(PreflightView):
     """`checks` has only those that are not OK. `subnet` is about an address in another network."""
 
     system: RootSystemView | None
     """None: a check says what is wrong with the request."""
-    plan: Sequence[PlanRowView]
-    """The values of the installation, each with its source."""
     pool_disks: Sequence[str]
     """The blank disks of new data pools that the profile does not name. To confirm them, send them back."""
-    untested: Sequence[Untested]
-    """The parts that need your consent, in `accept_untested` of the request."""
     network: NetworkProposalView | None
     """A network with which the host has an address for each corosync link."""
 
@@ -114,22 +119,19 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     """Return the routes that inspect a new machine and install it, and the page Add to cluster."""
     routes = Blueprint("inspection", __name__)
 
-    def accepted(operation: Operation) -> Accepted[OperationView]:
-        return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
-
     @routes.post("/api/sightings/<mac>/inspect")
     @endpoint
     async def inspect_discovered_machine(mac: Mac, body: DiscoveredRequest) -> Accepted[OperationView]:
         """Register a discovered machine under a free name, and inspect it."""
-        return accepted(
-            await parts.provisioning.machine_adder.inspect_discovered(mac, body.server_type, g.actor)
+        return started(
+            parts, await parts.provisioning.machine_adder.inspect_discovered(mac, body.server_type, g.actor)
         )
 
     @routes.post("/api/hosts/<id:host_id>/inspect")
     @endpoint
     async def inspect_host(host_id: HostId) -> Accepted[OperationView]:
         """Let the machine boot the live system, which reports its hardware and disks. Nothing is erased."""
-        return accepted(await parts.provisioning.machine_adder.inspect(host_id, g.actor))
+        return started(parts, await parts.provisioning.machine_adder.inspect(host_id, g.actor))
 
     @routes.get("/api/hosts/<id:host_id>/inspection")
     @endpoint
@@ -148,13 +150,24 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         host_id: HostId,
         body: InstallRequest,
         *,
-        dry_run: Annotated[bool, "Only show the plan and the warnings."] = False,
+        dry_run: DryRun = False,
         if_match: IfMatch = None,
-    ) -> Accepted[OperationView] | InstallCheckView:
+    ) -> Accepted[OperationView] | InstallCheckView | Response:
         """Confirm the inspected machine, erase the selected disks, and install it."""
-        if dry_run:
-            return _plan(body, await parts.provisioning.machine_adder.check(host_id, body))
-        return accepted(await parts.provisioning.machine_adder.install(host_id, body, g.actor, if_match))
+        adder = parts.provisioning.machine_adder
+        if not dry_run:
+            return started(parts, await adder.install(host_id, body, g.actor, if_match))
+        checked = await adder.check(host_id, body)
+        seen = checked.inspection
+        has_data = any(seen.key(disk) in body.disks and disk.contents != () for disk in seen.disks)
+        return await show_plan(
+            _plan(parts, body, checked),
+            "",
+            "Install",
+            "install",
+            typed=body.hostname if has_data else "",
+            keeps=["inspection"],
+        )
 
     @routes.get("/hosts/<id:host_id>/add")
     async def show_page(host_id: HostId) -> Response:
@@ -164,8 +177,12 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         except NotFound as exc:
             return await pages.missing(exc)
         current = parts.store.read(lambda db: inspections.current(db, host_id))
+        choices = _proposed_choices(parts, host, *current) if current else []
         return page.draw(
             host=host,
+            choices=choices,
+            sent={one["field"].partition(".")[0]: None for one in choices}
+            | {"inspection": current and current[0].id},
             version=parts.store.read(lambda db: host_version(db, host)),
             operation=current[0] if current else None,
             inspection=inspection_view(parts, host, *current) if current else None,
@@ -174,36 +191,105 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             else (),
             has_booted=bool(current and _has_booted(parts, host, current[0])),
             has_power=bool(parts.baremetal.power.drivers(host)),
-            untested=list(Untested),
             joins=parts.proxmox.access.joins(host),
-            can_create=_can_create_cluster(parts, host),
         )
 
     return routes
 
 
-def _plan(request: InstallRequest, checked: InstallCheck) -> InstallCheckView:
-    """Return the plan of the installation of an inspected machine."""
-    rows = [*plan_rows(checked.plan), *checked.profile] if checked.plan is not None else []
-    name = request.hostname
-    is_blocked = any(check.blocks for check in checked.checks)
-    plan = plan_view(
-        check_views(checked.checks),
-        f"Blocked: {name} cannot be installed like this." if is_blocked else f"{name} can be installed.",
-        choices=untested_consents(checked.checks),
-        override={"force": name.lower()},
-        changes={"Settings": plan_lines(rows)},
-        as_shown={"pool_disks": checked.pool_disks},
-    )
-    network = checked.network
+def _plan(parts: Parts, request: InstallRequest, checked: InstallCheck) -> InstallCheckView:
+    """Return the plan of a rebuild, with the inspected machine and the choices that only it has."""
+    facts, network = checked.facts, checked.network
+    plan = rebuild_plan(parts, request.as_rebuild, (checked.report, facts))
+    machine = checked.inspection.machine
+    assert machine is not None
+    confirms = {"Machine": [f"{machine.described}. This confirms it as yours."]}
+    pinned = {field: plan["as_shown"].get(field, []) for field in ("pool_disks", "shown_losses")}
     return {
         **plan,
-        "system": _system_view(RootSystem.of(checked.plan)) if checked.plan is not None else None,
-        "plan": rows,
-        "pool_disks": checked.pool_disks,
-        "untested": untested_parts(checked.checks),
+        "effect": plan["effect"] if request.disks else "",
+        "changes": {**plan["changes"], **confirms} if request.disks else {},
+        "checks": [check for check in plan["checks"] if check["result"] is not Result.OK],
+        "choices": [
+            *_choices(parts, facts.host, checked.inspection, request, checked.system),
+            *([_network_choice(network, request)] if network else ()),
+            *(consent for consent in plan["choices"] if consent["field"] == "accept_untested"),
+        ],
+        "overridable": plan["overridable"] and not request.new_cluster,
+        "override": {"force": request.hostname} if plan["overridable"] and not request.new_cluster else {},
+        "as_shown": pinned,
+        "system": _system_view(RootSystem.of(facts.plan)) if isinstance(facts.plan, InstallPlan) else None,
+        "pool_disks": pinned["pool_disks"],
         "network": {"like": network.node, "message": network.message} if network else None,
     }
+
+
+def _proposed_choices(
+    parts: Parts, host: Host, operation: Operation, seen: Inspection
+) -> list[PlanChoiceView]:
+    """Return the choices with which the page begins. They have the answers that provd proposes."""
+    plan = parts.provisioning.machine_adder.draft(host, seen, follows_nodes=True).plan
+    request = InstallRequest(
+        inspection=operation.id,
+        hostname=host.hostname,
+        disks=plan.disks,
+        address=plan.address,
+        dhcp=plan.address is None,
+        new_cluster="homelab" if _can_create_cluster(parts, host) else None,
+    )
+    return list(_choices(parts, host, seen, request, RootSystem.of(plan)))
+
+
+def _choices(
+    parts: Parts, host: Host, seen: Inspection, request: InstallRequest, system: RootSystem
+) -> Iterator[PlanChoiceView]:
+    """Yield the choices about an inspected machine: its name, address, cluster, file system and disks."""
+    yield choice("hostname", request.hostname)
+    yield choice("dhcp", request.dhcp, label="Keep the address that DHCP gives it", hint=_RESERVE)
+    if not request.dhcp:
+        yield from address_choices(request.address or host.options.address, within="dhcp")
+    if request.new_cluster or _can_create_cluster(parts, host):
+        yield choice(
+            "new_cluster",
+            request.new_cluster,
+            label="Name of the new cluster",
+            hint="This machine creates it, and later ones join. Leave it empty for a single node.",
+        )
+    if request.new_cluster:
+        yield choice(
+            "subscription", request.subscription, question=SUBSCRIPTION_QUESTION, within="new_cluster"
+        )
+    yield choice("filesystem", system.filesystem, label="File system", options={name: name for name in RAIDS})
+    if levels := RAIDS[system.filesystem]:
+        options = {level: f"{level}{_RAID_WORDS.get(level, '')}" for level in levels}
+        yield choice(
+            "raid", system.raid, label="RAID level", options=options, default="", within="filesystem"
+        )
+    for disk in seen.disks:
+        view = inspected_disk_view(disk, seen.key(disk), selected=seen.key(disk) in request.disks)
+        label = f"{describe_disk(view)}: {describe_contents(view)}"
+        yield choice(
+            "disks", view["selected"], label=label, item=view["key"], group="Disks to erase and install on"
+        )
+
+
+def _network_choice(network: NetworkProposal, request: InstallRequest) -> PlanChoiceView:
+    return choice(
+        "network_like",
+        bool(request.network_like),
+        label=f"Use this network. {network.message}",
+        question=f"{network.message} Use this network?",
+        yes=network.node,
+        default=True,
+        check="links",
+    )
+
+
+def address_choices(address: StaticAddress | None, **details: object) -> Iterator[PlanChoiceView]:
+    """Yield the choices for the three parts of an address. `details` are as for `choice`."""
+    for part, label in (("cidr", "Address"), ("gateway", "Gateway"), ("dns", "DNS server")):
+        value = str(getattr(address, part)) if address is not None else None
+        yield choice(f"address.{part}", value, label=label, group="Static address", **details)
 
 
 def _can_create_cluster(parts: Parts, host: Host) -> bool:

@@ -1,7 +1,7 @@
 """The API for the rehearsal of a rebuild."""
 
 from collections.abc import Sequence
-from typing import Annotated, TypedDict
+from typing import TypedDict
 
 from quart import Blueprint, Response, g
 
@@ -9,10 +9,12 @@ from provd.domain.checks import most_urgent_first
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.text.wording import listed
 from provd.parts import Parts
+from provd.provisioning.preflight.choices import (
+    guest_consents,
+)
 from provd.provisioning.preflight.plan import (
     OperationPlanView,
     check_views,
-    guest_consents,
     pinned_losses,
     plan_view,
 )
@@ -20,8 +22,8 @@ from provd.provisioning.preflight.run import PreflightReport
 from provd.rehearsal.start import RehearsalRequest
 from provd.store.baremetal import rehearsals
 from provd.web.http.endpoints import Accepted, endpoint
-from provd.web.json_views import OperationView, Time, operation_view, rfc3339
-from provd.web.rendering import fragment, wants_fragment
+from provd.web.json_views import OperationView, Time, rfc3339
+from provd.web.plans import DryRun, show_plan, started
 
 
 class RehearsalCheckView(OperationPlanView):
@@ -56,7 +58,7 @@ def rehearsal_view(parts: Parts, operation_id: OperationId) -> RehearsalView:
     }
 
 
-def _check_view(report: PreflightReport) -> RehearsalCheckView:
+def _check_view(report: PreflightReport, request: RehearsalRequest, *, is_node: bool) -> RehearsalCheckView:
     update_preview = report.update_preview
     sentences = [f"{report.hostname} boots the installer, which gets no answer file. No disk is erased."]
     if update_preview.restarts:
@@ -74,7 +76,7 @@ def _check_view(report: PreflightReport) -> RehearsalCheckView:
     plan = plan_view(
         checks,
         report.message,
-        choices=guest_consents(checks, "restart_guests", "shut_down_guests"),
+        choices=guest_consents(checks, request, "restart_guests", "shut_down_guests") if is_node else (),
         changes={"Rehearsal": [summary]},
         question=f"Rehearse the rebuild of {report.hostname}?",
         as_shown=pinned_losses(report),
@@ -89,22 +91,15 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.post("/hosts/<id:host_id>/rehearse")
     @endpoint
     async def rehearse_rebuild(
-        host_id: HostId,
-        body: RehearsalRequest,
-        *,
-        dry_run: Annotated[bool, "Only check whether a rehearsal is possible."] = False,
+        host_id: HostId, body: RehearsalRequest, *, dry_run: DryRun = False
     ) -> Accepted[OperationView] | RehearsalCheckView | Response:
         """Boot the installer on a host, give it no answer file, and bring the host back. Erases nothing."""
         if not dry_run:
             operation = await parts.rehearsal_starter.start(host_id, body, g.actor)
-            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
-        report, _ = await parts.rehearsal_starter.check(host_id, body)
-        view = _check_view(report)
-        return (
-            fragment("cluster/update-checks.html", checked=[view], kind="rehearsal")
-            if wants_fragment()
-            else view
-        )
+            return started(parts, operation)
+        report, options = await parts.rehearsal_starter.check(host_id, body)
+        plan = _check_view(report, body, is_node=options.cluster_node is not None)
+        return await show_plan(plan, plan["question"], "Rehearse", manual="rebuild#rehearse-it")
 
     @api.get("/operations/<id:operation_id>/rehearsal")
     @endpoint

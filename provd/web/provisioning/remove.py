@@ -1,19 +1,26 @@
 """Checks the removal of a host from the cluster, before an operator confirms it."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TypedDict
 
 from attrs import frozen
 from quart import Blueprint, Response
 
 from provd.cluster.undo_advice import commands_by_hand
+from provd.domain.checks import impossible
 from provd.domain.cluster.config_backup import RETENTION
+from provd.domain.disks.description import erasure
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Guests, Kind, UnfinishedStep
 from provd.domain.text.secrets import Secret
 from provd.parts import Parts
-from provd.provisioning.wipe.disks import check_idle_and_unprotected
+from provd.provisioning.preflight.choices import (
+    password_choice,
+)
+from provd.provisioning.preflight.plan import OperationPlanView, check_views, plan_view
+from provd.provisioning.wipe.disks import check_idle_and_unprotected, known_disks
+from provd.status.waits import needs_password
 from provd.store import operations, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.store.guests import guest_orders
@@ -21,7 +28,8 @@ from provd.store.recovery import failback
 from provd.web.host_os.config_backup import config_backups_view
 from provd.web.hosts.host_views import check_password
 from provd.web.http.endpoints import endpoint
-from provd.web.rendering import fragment, wants_fragment
+from provd.web.plans import show_plan
+from provd.web.provisioning.wipe import disk_view
 
 
 @frozen(kw_only=True)
@@ -33,7 +41,7 @@ class RemovalCheckRequest:
     """Check a removal from provd only, as with `cluster=keep`."""
 
 
-class RemovalView(TypedDict):
+class _Removal(TypedDict):
     hostname: str
     problem: str | None
     """Why it cannot be removed now."""
@@ -49,9 +57,12 @@ class RemovalView(TypedDict):
     """The other nodes."""
     spare_votes: int | None
     """How many votes these can lose afterwards."""
-    steps: Sequence[str]
     forgets: Sequence[str]
     """What provd deletes or no longer looks after, as sentences."""
+
+
+class RemovalView(OperationPlanView, _Removal):
+    pass
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -63,10 +74,24 @@ def blueprint(parts: Parts) -> Blueprint:
     async def check_removal(host_id: HostId, body: RemovalCheckRequest) -> RemovalView | Response:
         """Check what removing a host would do. Changes nothing."""
         await check_password(parts, host_id, body.cluster_password)
-        view = await removal_view(parts, host_id, body)
-        if wants_fragment():
-            return fragment("hosts/host/dialogs/removal.html", removal=view, wipe=body.wipe)
-        return view
+        host = parts.app_state.host(host_id)
+        name = host.hostname
+        plan = _plan(parts, host, body, *await _removal(parts, host, body))
+        query = "cluster=keep" if body.keep else "cluster=remove" + (f"&wipe={name}" if body.wipe else "")
+        return await show_plan(
+            plan,
+            f"Remove {name}?",
+            "Remove from provd"
+            if body.keep
+            else "Remove and erase"
+            if body.wipe
+            else "Remove from the cluster",
+            "removal",
+            start=f"DELETE /api/hosts/{host_id}?{query}",
+            typed=name if body.wipe else "",
+            host_id=host_id,
+            clustered=parts.proxmox.access.exists,
+        )
 
     return routes
 
@@ -119,13 +144,49 @@ def _as_left(unfinished: UnfinishedStep) -> str:
     return unfinished.message
 
 
-async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckRequest) -> RemovalView:
-    """Check what removing a host would do to its guests, the quorum and provd's records. Changes nothing.
+def _plan(
+    parts: Parts, host: Host, request: RemovalCheckRequest, removal: _Removal, steps: Sequence[str]
+) -> RemovalView:
+    name = host.hostname
+    problem = removal["problem"]
+    disks = parts.store.read(lambda db: known_disks(db, host.id))
+    plan = plan_view(
+        check_views([impossible("host", problem)] if problem else []),
+        f"Blocked: {name} cannot be removed now." if problem else f"{name} can be removed.",
+        choices=password_choice(not request.keep and needs_password(parts, host)),
+        changes={"Remove": [] if problem else list(_what_happens(removal, request))},
+        losses={
+            "Migrated": [removal["labels"][guest] for guest in removal["moved_guests"]],
+            "Cannot migrate": [removal["labels"][guest] for guest in removal["lost_guests"]],
+            "Forgotten": removal["forgets"],
+        },
+        steps=steps,
+        effect=erasure(name, map(disk_view, disks)) if request.wipe else "",
+        question=f"Remove {name} from {'provd' if request.keep else 'provd, the cluster and the inventory'}?",
+    )
+    return {**plan, **removal}
+
+
+def _what_happens(removal: _Removal, request: RemovalCheckRequest) -> Iterator[str]:
+    name = removal["hostname"]
+    if request.keep:
+        yield f"provd forgets {name}, and keeps its log. Nothing changes on the machine or in the cluster."
+    elif not removal["member"]:
+        yield f"{name} is not in the cluster. provd removes it from the inventory, and forgets it."
+    else:
+        yield f"{name} leaves the cluster, and is switched off. Only a new installation brings it back."
+    if removal["remaining"]:
+        spare = removal["spare_votes"] or 0
+        votes = "" if spare > 0 else ", and has no quorum" if spare else ", and has no vote to spare"
+        yield f"The cluster keeps {', '.join(removal['remaining'])}{votes}."
+
+
+async def _removal(parts: Parts, host: Host, request: RemovalCheckRequest) -> tuple[_Removal, list[str]]:
+    """Return what removing a host would do to its guests, the quorum and provd's records, and its steps.
 
     If it cannot be removed, `problem` says why.
     """
-    host = parts.app_state.host(host_id)
-    view = RemovalView(
+    view = _Removal(
         hostname=host.hostname,
         problem=None,
         member=False,
@@ -134,7 +195,6 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
         labels={},
         remaining=[],
         spare_votes=None,
-        steps=[],
         forgets=removal_warnings(parts, host, stays=request.keep),
     )
     if request.keep:
@@ -143,18 +203,18 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
             **view,
             "problem": busy,
             "member": await parts.provisioning.decommission_starter.is_node(host),
-        }
+        }, []
     try:
         check_idle_and_unprotected(host, parts.baremetal.protection)
         options, survey = await parts.provisioning.decommission_starter.check(
             host, request.cluster_password, wipe=request.wipe
         )
     except (Conflict, ClusterFailed) as exc:
-        return {**view, "problem": f"{str(exc).removesuffix('.')}."}
-    view["steps"] = [row.title for row in parts.sequencer.plan(Kind.DECOMMISSION, host, options)]
+        return {**view, "problem": f"{str(exc).removesuffix('.')}."}, []
+    steps = [row.title for row in parts.sequencer.plan(Kind.DECOMMISSION, host, options)]
     departing = options.cluster_node
     if departing is None or survey is None or survey.cluster is None:
-        return view
+        return view, steps
     labels = {guest.id_and_name: guest.label for guest in survey.guests or () if guest.node == departing.name}
     guests = list(labels)
     if survey.guests is None:
@@ -169,4 +229,4 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
         "labels": {guest: labels.get(guest, guest) for guest in guests},
         "remaining": sorted(node.name for node in rest.nodes),
         "spare_votes": rest.spare_votes(),
-    }
+    }, steps

@@ -1,6 +1,6 @@
 """The API for test installations."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import TypedDict
 
 from quart import Blueprint, Response, g, redirect, request
@@ -12,16 +12,18 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Outcome
 from provd.domain.provisioning.selftest import SelftestRecord
 from provd.parts import Parts
-from provd.provisioning.preflight.plan import OperationPlanView, check_views, plan_view
+from provd.provisioning.preflight.choices import (
+    choice,
+)
+from provd.provisioning.preflight.plan import OperationPlanView, PlanChoiceView, check_views, plan_view
 from provd.provisioning.selftest.checks import CheckedSelftest, SelftestRequest
 from provd.provisioning.selftest.machines import describe_machine
-from provd.store import operations
+from provd.store import hosts, images, operations
 from provd.store.baremetal import selftests
 from provd.store.database import Db
 from provd.web.http.endpoints import Accepted, Limit, endpoint
-from provd.web.json_views import OperationView, Time, operation_view, rfc3339
-from provd.web.rendering import fragment, wants_fragment
-from provd.web.updates.api import DryRun
+from provd.web.json_views import OperationView, Time, rfc3339
+from provd.web.plans import DryRun, show_plan, started
 
 SHOWN = 5
 """The default number of test installations in a list."""
@@ -90,9 +92,12 @@ def blueprint(parts: Parts) -> Blueprint:
         """
         if not dry_run:
             operation = await starter.start(body, g.actor)
-            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
-        view = _check_view(await starter.checks.check(body))
-        return fragment("operations/selftest-checks.html", checked=view) if wants_fragment() else view
+            return started(parts, operation)
+        plan = _check_view(await starter.checks.check(body))
+        plan["choices"] = read(lambda db: list(_choices(db, body)))
+        return await show_plan(
+            plan, "Test the installation?", "Start the test", manual="add-machine#test-installation"
+        )
 
     @api.get("/selftests/<id:operation_id>")
     @endpoint
@@ -153,6 +158,23 @@ def selftest_view(db: Db, record: SelftestRecord) -> SelftestView:
         "keep_until": rfc3339(record.keep_until) if record.keep_until else None,
         "machine": describe_machine(record),
     }
+
+
+def _choices(db: Db, request: SelftestRequest) -> Iterator[PlanChoiceView]:
+    names = {name: name for name in sorted(hosts.hostnames(db))}
+    label = "Firmware mode and disk layout of"
+    yield choice("like", request.like or "", label=label, options={"": "The first node", **names})
+    names = {image.name: image.name for image in images.everything(db)}
+    yield choice("image", request.image or "", label="Image", options={"": "The default", **names})
+    yield choice(
+        "keep_minutes",
+        request.keep_minutes,
+        label="After a failure",
+        options={"0": "Destroy the machine", "60": "Keep the machine for an hour, for a look at its console"},
+    )
+    for field in ("node", "storage", "bridge"):
+        yield choice(field, getattr(request, field), label=field.capitalize(), is_rare=True)
+    yield choice("vlan", request.vlan, label="VLAN on that bridge", kind="number", is_rare=True)
 
 
 def _check_view(checked: CheckedSelftest) -> SelftestCheckView:

@@ -6,22 +6,26 @@ from typing import TypedDict
 from attrs import frozen
 from quart import Blueprint, Response, g
 
-from provd.domain.baremetal.wipe import CHOSEN, DiskState, Wipe, WipedDisk, verification
+from provd.domain.baremetal.wipe import CHOSEN, DiskState, Wipe, WipedDisk, choose, verification
+from provd.domain.disks.description import describe_disk, erasure
 from provd.domain.errors import Invalid, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.operation_registry import KINDS
 from provd.parts import Parts
-from provd.provisioning.preflight.plan import PreflightCheckView, check_views
-from provd.provisioning.preflight.view import GivenUpView, discarded_guests_view
+from provd.provisioning.preflight.choices import (
+    choice,
+)
+from provd.provisioning.preflight.plan import OperationPlanView, check_views, plan_view
+from provd.provisioning.preflight.view import GivenUpView, discarded_clause, discarded_guests_view
 from provd.provisioning.wipe.start import WipeRequest
 from provd.store import operations
 from provd.store.baremetal import wipes
 from provd.store.database import Db
 from provd.web.hosts.host_views import check_password
 from provd.web.http.endpoints import Accepted, endpoint
-from provd.web.json_views import OperationView, Time, operation_view, rfc3339
-from provd.web.rendering import fragment, wants_fragment
+from provd.web.json_views import OperationView, Time, rfc3339
+from provd.web.plans import DryRun, show_plan, started
 
 MOST_LISTED = 200
 
@@ -46,18 +50,13 @@ class WipedDiskView(TypedDict):
     ended_at: Time | None
 
 
-class WipeChecksView(TypedDict):
+class WipeChecksView(OperationPlanView):
     hostname: str
-    message: str
-    overridable: bool
-    """All blocked checks can be overridden with `force`."""
     blocked: bool
-    checks: Sequence[PreflightCheckView]
     disks: Sequence[WipedDiskView]
     """Those that the machine is known to have."""
     given_up: Sequence[GivenUpView]
     """If the cluster cannot be read: the guests that it last listed on the host."""
-    steps: Sequence[str]
 
 
 class ErasedMachineView(TypedDict):
@@ -108,32 +107,29 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @routes.get("/hosts/<id:host_id>/wipe")
     @endpoint
-    async def check_wipe(host_id: HostId) -> WipeChecksView | Response:
+    async def check_wipe(host_id: HostId) -> WipeChecksView:
         """Check whether the disks of a host can be erased. Changes nothing."""
-        report, disks = await parts.provisioning.wipe_starter.check(host_id)
-        view: WipeChecksView = {
-            "hostname": report.hostname,
-            "message": report.message,
-            "overridable": report.overridable,
-            "blocked": bool(report.blockers),
-            "checks": check_views(report.checks),
-            "disks": [disk_view(disk) for disk in disks],
-            "given_up": discarded_guests_view(report),
-            "steps": [step.title for step in KINDS[Kind.WIPE].steps.values()],
-        }
-        return fragment("operations/wipe-form.html", wipe=view) if wants_fragment() else view
+        return await wipe_plan(parts, host_id, WipeRequest(hostname=""))
 
     @routes.post("/hosts/<id:host_id>/wipe")
     @endpoint
-    async def wipe_host(host_id: HostId, body: WipeRequest) -> Accepted[OperationView]:
+    async def wipe_host(
+        host_id: HostId, body: WipeRequest, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | WipeChecksView | Response:
         """Erase the disks of a host, and keep a certificate.
 
         The machine boots a live system from the network. Cluster nodes have to leave their cluster first. A
         wipe that is blocked gets status 409 with the blocking `checks`.
         """
         await check_password(parts, host_id, body.cluster_password)
-        operation = await parts.provisioning.wipe_starter.start(host_id, body, g.actor)
-        return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
+        if not dry_run:
+            return started(parts, await parts.provisioning.wipe_starter.start(host_id, body, g.actor))
+        plan = await wipe_plan(parts, host_id, body)
+        name = plan["hostname"]
+        title = f"Erase the disks of {name}?"
+        return await show_plan(
+            plan, title, "Erase disks", typed=name, keeps=["hostname"], manual="cluster#erase-disks"
+        )
 
     @routes.post("/operations/<id:operation_id>/disks")
     @endpoint
@@ -157,6 +153,44 @@ def blueprint(parts: Parts) -> Blueprint:
         return {"certificates": certificates(parts, host_id)}
 
     return routes
+
+
+async def wipe_plan(parts: Parts, host_id: HostId, request: WipeRequest) -> WipeChecksView:
+    """Return the plan that erases the requested disks of a host. Raises `Invalid` if it has no such disk."""
+    report, known = await parts.provisioning.wipe_starter.check(host_id, request.cluster_password)
+    disks = known if request.disks is None else choose(known, request.disks)
+    chosen = [disk for disk in disks if disk.state is DiskState.WAITING]
+    name = report.hostname
+    plan = plan_view(
+        check_views(report.checks),
+        report.message,
+        choices=[
+            choice(
+                "disks",
+                disk in chosen,
+                label=describe_disk(disk_view(disk)),
+                item=disk.key,
+                group="Disks to erase",
+            )
+            for disk in disks
+        ],
+        override={"force": True},
+        changes={
+            "Erase": [
+                f"{name} reboots from the network, erases them, verifies that, and switches itself off."
+            ]
+        },
+        steps=[step.title for step in KINDS[Kind.WIPE].steps.values()],
+        effect=erasure(name, map(disk_view, chosen), discarded_clause(report)),
+        as_shown={"disks": [disk.key for disk in chosen]},
+    )
+    return {
+        **plan,
+        "hostname": name,
+        "blocked": bool(report.blockers),
+        "disks": [disk_view(disk) for disk in disks],
+        "given_up": discarded_guests_view(report),
+    }
 
 
 def certificates(parts: Parts, host_id: HostId | None = None) -> list[CertificateView]:

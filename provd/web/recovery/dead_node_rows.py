@@ -36,6 +36,13 @@ class OutageRow:
     targets: Mapping[int, str] = field(factory=dict)
     """The target node of each guest that its action rescues: itself, and the guests that it depends on."""
 
+    def request(self, vmids: Sequence[int]) -> dict[str, object]:
+        """Return the rescue request of its action, which leaves out the others of these guests."""
+        return {
+            "leave_out": [vmid for vmid in vmids if vmid not in self.targets],
+            "guests": [{"vmid": vmid, "target": target} for vmid, target in self.targets.items()],
+        }
+
 
 def stored_rows(
     last_known_guests: Sequence[LastGuest], forecast: NodeForecast | None, at: datetime

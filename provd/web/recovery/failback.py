@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 from functools import partial
-from typing import Annotated, TypedDict
+from typing import TypedDict
 
 from attrs import frozen
 from quart import Blueprint, Response, g
@@ -14,8 +14,9 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
 from provd.domain.recovery.failback import ReturnOrders, UnusedVolume
 from provd.domain.recovery.old_volume_names import is_dated
-from provd.domain.text.wording import listed
+from provd.domain.text.wording import counted, listed
 from provd.parts import Parts
+from provd.provisioning.preflight.plan import OperationPlanView, plan_view
 from provd.recovery.failback import choices as record
 from provd.recovery.failback.delete_volumes import delete_old_volumes
 from provd.recovery.failback.operation import resolve_orders
@@ -27,8 +28,8 @@ from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.recovery import failback
 from provd.web.http.endpoints import Accepted, endpoint
-from provd.web.json_views import OperationView, Time, operation_view, rfc3339
-from provd.web.rendering import fragment, wants_fragment
+from provd.web.json_views import OperationView, Time, rfc3339
+from provd.web.plans import DryRun, show_plan, started
 
 
 class ReturningGuestView(TypedDict):
@@ -70,6 +71,10 @@ class OldVolumeView(TypedDict):
 class ReturnView(TypedDict):
     guests: Sequence[ReturningGuestView]
     volumes: Sequence[OldVolumeView]
+
+
+class ReturnPlanView(OperationPlanView, ReturnView):
+    pass
 
 
 @frozen(kw_only=True)
@@ -221,21 +226,35 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
     @api.post("/hosts/<id:host_id>/return")
     @endpoint
     async def return_rescued_guests(
-        host_id: HostId, body: ReturnOrders, *, dry_run: Annotated[bool, "Only show the plan."] = False
-    ) -> Accepted[OperationView] | ReturnView | Response:
+        host_id: HostId, body: ReturnOrders, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | ReturnPlanView | Response:
         """Return the rescued guests of a node, with what they had to leave. This can restart them."""
         if not dry_run:
             options = FailbackOptions(orders=body)
             operation = await parts.operations.start(host_id, Kind.FAILBACK, g.actor, options)
-            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
+            return started(parts, operation)
         host = parts.app_state.host(host_id)
         view = await plan_failback(
             parts, host, parts.store.read(lambda db: resolve_orders(db, host, body)).guests
         )
-        return (
-            fragment("hosts/host/dialogs/return-form.html", plan=view, name=host.hostname)
-            if wants_fragment()
-            else view
+        guests = view["guests"]
+        coming = [guest["vmid"] for guest in guests if guest["can_return"]]
+        plan = plan_view(
+            [],
+            "No old volume is overwritten or deleted."
+            if guests or view["volumes"]
+            else "Nothing is left to do.",
+            changes={"Guests": [f"{guest['label']}: {guest['message']}" for guest in guests]},
+            question="Return these guests?",
+            as_shown={"guests": coming or [guest["vmid"] for guest in guests]},
+        )
+        return await show_plan(
+            ReturnPlanView(**plan, **view),
+            f"The rescued guests of {host.hostname}",
+            f"Return {counted(coming, 'guest')}" if coming else "Try again" if guests else "",
+            "return",
+            manual="dead-node#return-the-guests",
+            host_id=host_id,
         )
 
     @api.delete("/hosts/<id:host_id>/return/<id:vmid>")

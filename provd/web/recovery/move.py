@@ -8,14 +8,16 @@ from quart import Blueprint, Response, g
 from provd.domain.checks import most_urgent_first
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
-from provd.domain.operations import Kind
 from provd.domain.recovery.move import cancel_move_advice, next_steps, prepare_again
 from provd.parts import Parts
+from provd.provisioning.preflight.choices import (
+    choices_of,
+    guest_consents,
+)
 from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.plan import (
     OperationPlanView,
     check_views,
-    guest_consents,
     interruptions,
     pinned_losses,
     plan_view,
@@ -28,9 +30,8 @@ from provd.recovery.move.start import MoveRequest
 from provd.store.cluster import maintenance
 from provd.store.recovery import move as moves
 from provd.web.http.endpoints import Accepted, endpoint
-from provd.web.json_views import OperationView, Time, operation_view, rfc3339
-from provd.web.rendering import fragment, wants_fragment
-from provd.web.updates.api import DryRun
+from provd.web.json_views import OperationView, Time, rfc3339
+from provd.web.plans import DryRun, show_plan, started
 
 
 class MoveCheckView(OperationPlanView):
@@ -70,7 +71,7 @@ def move_view(parts: Parts, host: Host) -> MoveView:
     }
 
 
-def _plan(report: PreflightReport, facts: RebuildFacts) -> MoveCheckView:
+def _plan(report: PreflightReport, facts: RebuildFacts, request: MoveRequest) -> MoveCheckView:
     """Return the plan of a move: what happens, what stays on the old disk, and the way back."""
     name = report.hostname
     checks = check_views(most_urgent_first(report.checks))
@@ -80,8 +81,11 @@ def _plan(report: PreflightReport, facts: RebuildFacts) -> MoveCheckView:
         checks,
         report.message,
         choices=[
-            consent | {"default": consent["default"] or facts.is_only_node}  # It has no other way.
-            for consent in guest_consents(checks, "restart_guests", "back_up_guests")
+            *(
+                consent | {"default": consent["default"] or facts.is_only_node}  # It has no other way.
+                for consent in guest_consents(checks, request, "restart_guests", "back_up_guests")
+            ),
+            *choices_of(request, *["backup_storage"] * request.back_up_guests, "leave_behind"),
         ],
         changes={
             "Move": [f"{name} is saved and switched off. Then you change the hardware, and replace it."],
@@ -127,11 +131,12 @@ def blueprint(parts: Parts) -> Blueprint:
         """
         if not dry_run:
             operation = await parts.recovery.move_starter.start(host_id, body, g.actor)
-            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
-        view = _plan(*await parts.recovery.move_starter.check(host_id, body))
-        if wants_fragment():
-            return fragment("cluster/update-checks.html", checked=[view], kind=Kind.MOVE)
-        return view
+            return started(parts, operation)
+        plan = _plan(*await parts.recovery.move_starter.check(host_id, body), body)
+        title = f"Move {plan['hostname']} to a new disk or machine?"
+        return await show_plan(
+            plan, title, "Prepare and switch off", manual="rebuild#on-a-new-disk-or-machine"
+        )
 
     @api.delete("/hosts/<id:host_id>/move")
     @endpoint
@@ -141,6 +146,6 @@ def blueprint(parts: Parts) -> Blueprint:
         if not (view := move_view(parts, host))["can_go_back"]:
             raise Conflict(" ".join(view["next_steps"]) or f"no move of {host.hostname} is prepared")
         operation = await parts.updates.update_starter.end_maintenance(host_id, g.actor)
-        return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
+        return started(parts, operation)
 
     return api

@@ -1,6 +1,6 @@
 """The replacement of a dead node: checks, dialog and start."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated, Any, TypedDict
 
 import trio
@@ -10,6 +10,7 @@ from quart import Blueprint, Response, g, request
 from provd.cluster.dead_node import confirmation
 from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.domain.baremetal.power import PowerState
+from provd.domain.checks import Result
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
 from provd.domain.errors import Conflict
@@ -26,16 +27,21 @@ from provd.domain.text.wording import duration
 from provd.host_os.restore import network
 from provd.parts import Parts
 from provd.provisioning.manual_install.sheet.offer import blocks_pxe_boot
+from provd.provisioning.preflight.choices import (
+    choice,
+    dead_node_consents,
+    password_choice,
+    untested_consents,
+    untested_parts,
+)
 from provd.provisioning.preflight.plan import (
     OperationPlanView,
+    PlanChoiceView,
     check_views,
-    dead_node_consents,
     pinned_losses,
     plan_view,
     restore_details,
     restore_losses,
-    untested_consents,
-    untested_parts,
 )
 from provd.provisioning.preflight.plan_rows import rebuild_rows
 from provd.provisioning.preflight.run import PreflightReport
@@ -58,10 +64,12 @@ from provd.store.database import Db, now
 from provd.store.host_os import config_backup
 from provd.web.hosts.host_views import check_password
 from provd.web.http.endpoints import Accepted, endpoint
-from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.json_views import OperationView, Time, rfc3339
+from provd.web.plans import DryRun, sent_fields, show_plan, started
+from provd.web.provisioning.manual_install import sheet_for
 from provd.web.recovery import failback, rescue
 from provd.web.recovery import guests as guest_tasks
-from provd.web.rendering import fragment, wants_fragment
+from provd.web.rendering import wants_fragment
 
 
 class CardMappingView(TypedDict):
@@ -155,6 +163,12 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
     used = network.used_nics(facts.old) if facts.old is not None else frozenset()
     seen = facts.candidate.inspected if facts.candidate is not None else None
     disks = facts.new_disks or ()
+    new_cards = {str(link.mac): link.name for link in (seen.links if seen is not None else ())}
+    new_disks = {
+        serial: disk.detailed + (": blank" if disk.blank else "")
+        for disk in disks
+        if (serial := stable_name(disk, disks))
+    }
     is_alive = facts.life.answers or (facts.cluster_node is not None and facts.cluster_node.online)
     marks = parts.recovery.forecasts.marks()
     steps = parts.sequencer.plan(Kind.REPLACE, facts.newcomer.host, options_of(report, facts))
@@ -171,23 +185,30 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
         checks,
         report.message,
         choices=[
+            *(_machine_choices(parts, facts) if facts.request.manual_install is None else ()),
+            *_card_choices(facts, used, new_cards),
+            *(_disk_choices(report, facts, new_disks) if facts.request.manual_install is None else ()),
             *dead_node_consents(
                 checks,
+                facts.request,
+                facts.name,
                 old_system_is_off=needs_word,
                 all_nodes_are_off=is_last,
                 lower_expected_votes=lowers_votes,
             ),
             *untested_consents(report.checks),
             *password_choices(facts.name, password),
+            *([choice("restore", facts.newcomer.restoration.restore)] if facts.config_backup else ()),
+            *password_choice(needs_password(parts, facts.host)),
         ],
         still_blocked=(),  # Most checks depend on the consents.
         override={"force": [check.name for check in report.blockers]},
         changes={
             "Replace": [_what_happens(report, facts)],
             "Settings": plan_lines(rows),
-            **password_section(password),
+            **(password_section(password) if password["is_kept"] else {}),
         },
-        losses=restore_losses(forecast),
+        losses={**restore_losses(forecast), **({} if password["is_kept"] else password_section(password))},
         details=restore_details(forecast),
         steps=[row.title for row in steps],
         effect=f"This {lockout}, and {_target(facts.request)}.",
@@ -212,12 +233,8 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
             }
             for nic in (facts.old_nics if facts.candidate is not None else ())
         ],
-        "new_cards": {str(link.mac): link.name for link in (seen.links if seen is not None else ())},
-        "new_disks": {
-            serial: disk.detailed + (": blank" if disk.blank else "")
-            for disk in disks
-            if (serial := stable_name(disk, disks))
-        },
+        "new_cards": new_cards,
+        "new_disks": new_disks,
         "guests": [_guest_recovery_view(facts, guest, marks) for guest in facts.prediction.recoveries],
         "newer_replicas": facts.prediction.newer_replicas,
         "recommended_guests": facts.prediction.recommended(report.at),
@@ -228,6 +245,66 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
         "untested": untested_parts(report.checks),
         "plan": rows,
     }
+
+
+def _machine_choices(parts: Parts, facts: ReplacementFacts) -> Iterator[PlanChoiceView]:
+    """Yield the choice of the machine that provd installs, and for another one its type and serial number."""
+    request = facts.request
+    machines = parts.store.read(lambda db: _candidates(db, facts.host))
+    yield choice(
+        "mac",
+        str(request.mac or ""),
+        label="Machine",
+        options={"": "The same machine, with a new system disk"}
+        | {mac: f"{mac}: {about}" for mac, (about, _) in machines.items()},
+        hint="" if machines else "To choose another machine, boot it from the network first.",
+    )
+    if request.mac is not None:
+        types = {key: key for key in parts.server_types.current}
+        yield choice("server_type", facts.newcomer.host.server_type, options=types, within="mac")
+        yield choice(
+            "serial",
+            next(iter(request.serial.serials), request.serial.uuid) if request.serial else None,
+            label="Serial number on its label",
+            hint="Without it, you confirm the machine before it joins.",
+            within="mac",
+        )
+
+
+def _card_choices(
+    facts: ReplacementFacts, used: frozenset[str], new_cards: Mapping[str, str]
+) -> Iterator[PlanChoiceView]:
+    """Yield the choice of the network card of another machine that takes each old name."""
+    options = {mac: f"{mac}, now {name}" for mac, name in new_cards.items()}
+    for nic in facts.old_nics if facts.candidate is not None else ():
+        yield choice(
+            f"cards.{nic.name}",
+            str(facts.cards.get(nic.name, "")),
+            label=f"{nic.name}, which was {nic.mac}{'' if nic.name in used else ', not in use'}",
+            options={"": "No network card", **options} if options else {},
+            group="Which network card takes which old name",
+            within="mac",
+        )
+
+
+def _disk_choices(
+    report: PreflightReport, facts: ReplacementFacts, new_disks: Mapping[str, str]
+) -> Iterator[PlanChoiceView]:
+    """Yield the choice of the system disks: among those of an inspected machine, or else by serial number."""
+    named = facts.request.disks
+    for serial, about in new_disks.items():
+        group = "Disks to erase for the system"
+        yield choice("disks", serial in named, label=about, item=serial, group=group, within="mac")
+    if not new_disks:
+        is_asked = any(check.name == "disks" and check.result is not Result.OK for check in report.checks)
+        yield choice(
+            "disks",
+            " ".join(named),
+            label="Serial number of the new system disk",
+            kind="words",
+            is_rare=not (named or is_asked),
+            within="mac",
+        )
 
 
 def _lockout(name: str, *, is_last: bool, is_standalone: bool) -> str:
@@ -339,20 +416,56 @@ async def _confirming_rescue(parts: Parts, facts: ReplacementFacts) -> Operation
     if facts.life.answers or facts.life.power is PowerState.ON:
         await parts.app_state.change(lambda change: confirmation.end_after_rescue(change, facts.host))
         return None
-    is_answered = "old_system_is_off" in (await request.get_json(silent=True) or {})
+    is_answered = "old_system_is_off" in await sent_fields()
     if is_answered or facts.move is not None:
         return None
     uptime = trio.current_time() - parts.started
     return await confirmation.lasting_rescue(parts.store, parts.proxmox.admin, facts.host, facts.node, uptime)
 
 
-async def _with_recommended_guests(
+async def _with_proposals(
     body: ReplaceRequest, report: PreflightReport, facts: ReplacementFacts
 ) -> ReplaceRequest:
-    """Return the request of the dialog, with the recommended guests unless it has its own list."""
-    if "restore_guests" in (await request.get_json(silent=True) or {}):
-        return body
-    return evolve(body, restore_guests=facts.prediction.recommended(report.at))
+    """Return the request of the dialog, in which the recommended guests come back by default."""
+    sent = await sent_fields()
+    guests = body.restore_guests if "restore_guests" in sent else facts.prediction.recommended(report.at)
+    starts = body.start_as_before if "start_as_before" in sent else bool(guests)
+    return evolve(body, restore_guests=guests, start_as_before=starts)
+
+
+async def _form(
+    parts: Parts,
+    plan: ReplacementView,
+    report: PreflightReport,
+    facts: ReplacementFacts,
+    confirmed: Operation | None,
+) -> ReplacementView | Response:
+    """Return the form of a replacement. `confirmed` is the rescue whose confirmation it takes over.
+
+    The page names its way in `X-Fragment`. Without one, it gets the USB stick if a PXE boot is blocked.
+    """
+    way = request.headers["X-Fragment"]
+    if way not in ("pxe", "stick"):
+        way = "stick" if any(map(blocks_pxe_boot, report.checks)) else "pxe"
+    needs_system = way == "stick" and facts.request.manual_install is None
+    spare = facts.candidate.spare if facts.candidate is not None else None
+    return await show_plan(
+        plan,
+        f"Replace {facts.name}?",
+        "" if needs_system else "Replace" if way == "stick" else "Erase and replace",
+        "replace",
+        start="" if needs_system else f"POST {request.path}{f'?rescue={confirmed.id}' if confirmed else ''}",
+        typed="" if way == "stick" else facts.name,
+        manual="dead-node#bring-the-node-back",
+        way=way,
+        sheet=await sheet_for(parts, facts.host) if needs_system else None,
+        asked=facts.request,
+        confirmed=confirmed,
+        guests_check=guest_checks.guests(facts, has_list=True),
+        inspection=f"/api/hosts/{spare.id}/inspect"
+        if spare
+        else f"/api/sightings/{facts.request.mac}/inspect",
+    )
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -365,9 +478,7 @@ def blueprint(parts: Parts) -> Blueprint:
         host_id: HostId,
         body: ReplaceRequest,
         *,
-        dry_run: Annotated[
-            bool, "Only check, and show the proposed network cards and the fate of each guest."
-        ] = False,
+        dry_run: DryRun = False,
         rescue: Annotated[
             int | None, "For the start: take `old_system_is_off` from this rescue, if that still counts."
         ] = None,
@@ -387,34 +498,17 @@ def blueprint(parts: Parts) -> Blueprint:
                     )
                 body = evolve(body, old_system_is_off=True)
             operation = await parts.recovery.replace_starter.start(host_id, body, g.actor)
-            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
+            return started(parts, operation)
         report, facts = await parts.recovery.replace_starter.check(host_id, body)
         confirmed = await _confirming_rescue(parts, facts) if wants_fragment() else None
-        preset = await _with_recommended_guests(body, report, facts) if wants_fragment() else body
+        preset = await _with_proposals(body, report, facts) if wants_fragment() else body
         if confirmed is not None:
             preset = evolve(preset, old_system_is_off=True)
         if preset != body:
             body = preset
             report, facts = await parts.recovery.replace_starter.check(host_id, body)
-        view = replacement_view(parts, report, facts)
-        if not wants_fragment():
-            return view
-        return fragment(
-            "hosts/host/dialogs/replace-form.html",
-            replacement=view,
-            name=facts.name,
-            now=rfc3339(report.at),
-            asked=body if facts.move is None else facts.request,
-            sent=body,
-            confirmed=confirmed,
-            guests_check=guest_checks.guests(facts, has_list=True),
-            needs_stick=any(map(blocks_pxe_boot, report.checks)),
-            machines=parts.store.read(lambda db: _candidates(db, facts.host)),
-            server_types=list(parts.server_types.current),
-            server_type=facts.newcomer.host.server_type,
-            needs_password=needs_password(parts, facts.host),
-            existing_node=parts.proxmox.access.section.existing_node,
-        )
+        plan = replacement_view(parts, report, facts)
+        return await _form(parts, plan, report, facts, confirmed) if wants_fragment() else plan
 
     guest_tasks.add_routes(api, parts)
     rescue.add_routes(api, parts)

@@ -13,17 +13,21 @@ from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest
 from provd.domain.text.labels import check_words
 from provd.domain.text.wording import counted, listed
 from provd.parts import Parts
+from provd.provisioning.preflight.choices import (
+    choice,
+    dead_node_consents,
+)
 from provd.provisioning.preflight.plan import (
     OperationPlanView,
     check_views,
-    dead_node_consents,
     plan_view,
 )
 from provd.web.http.endpoints import Accepted, endpoint
-from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.json_views import OperationView, Time, rfc3339
+from provd.web.plans import DryRun, show_plan, started
 from provd.web.recovery.dead_node import next_step_with
 from provd.web.recovery.dead_node_rows import obstacles, planned_rows
-from provd.web.rendering import fragment, wants_fragment
+from provd.web.rendering import fragment
 
 _STAYS = {
     Verdict.CANNOT_COME: "cannot be rescued",
@@ -155,10 +159,17 @@ def rescue_view(plan: RescuePlan) -> RescueView:
     }
     checks = check_views(plan.checks)
     consents = dead_node_consents(
-        checks, old_system_is_off=plan.needs_off_confirmation, lower_expected_votes=plan.lowers_votes
+        checks,
+        plan.request,
+        plan.node,
+        old_system_is_off=plan.needs_off_confirmation,
+        lower_expected_votes=plan.lowers_votes,
     )
+    label = f"Discard what the guests wrote on {plan.node} after their last replication"
+    discards = [choice("discard_old_data", plan.request.discard_old_data, label=label)]
+    choices = [*consents, *(discards if any(old.can_discard for old in plan.old_data) else ())]
     return {
-        **plan_view(checks, _conclusion(plan), choices=consents, as_shown=confirmation),
+        **plan_view(checks, _conclusion(plan), choices=choices, as_shown=confirmation),
         "overridable": False,
         "hostname": plan.node,
         "verdict": Result.BLOCKED if plan.is_blocked else unless_blocked,
@@ -200,6 +211,16 @@ def _conclusion(plan: RescuePlan) -> str:
         verb = "discards" if plan.request.discard_old_data else "keeps"
         sentences.append(f"The rescue {verb} the old data of {counted(plan.old_data, 'guest')}.")
     return " ".join(filter(None, sentences)) or f"No guest of {plan.node} is left to rescue."
+
+
+def _button(plan: RescuePlan) -> str:
+    """Return the label of the button that starts a rescue, or an empty text if it has nothing to do."""
+    if coming := plan.accepted():
+        loses = any(guest.has_real_loss or guest.has_outdated_backup for guest in plan.guests)
+        return f"Rescue {counted(coming, 'guest')}{', with these losses' if loses else ''}"
+    if plan.lowers_votes:
+        return "Lower the votes"
+    return f"{'Discard' if plan.request.discard_old_data else 'Keep'} the old data" if plan.old_data else ""
 
 
 def _summary(guest: PlannedGuest, plan: RescuePlan) -> str:
@@ -258,6 +279,7 @@ def _as_rows(parts: Parts, host_id: HostId, plan: RescuePlan) -> Response:
     return fragment(
         "hosts/host/banners/outage-plan.html",
         rows=planned_rows(plan, report.reading.guests if report is not None else ()),
+        host_id=host_id,
         vmids=[guest.vmid for guest in plan.guests],
         obstacles=check_views(blocking),
         is_idle=not (has_choices or plan.lowers_votes or plan.old_data or blocking),
@@ -274,7 +296,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
         host_id: HostId,
         body: RescueRequest,
         *,
-        dry_run: Annotated[bool, "Only show the plan."] = False,
+        dry_run: DryRun = False,
         assume_confirmed: Annotated[
             bool, "In a dry run, assume the confirmations about the dead node that it needs."
         ] = False,
@@ -286,11 +308,11 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
         """
         if not dry_run:
             operation, _ = await parts.recovery.rescues.start(host_id, body, g.actor)
-            return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
+            return started(parts, operation)
         plan = await parts.recovery.rescues.plan(host_id, body, confirmed=assume_confirmed)
         if request.headers.get("X-Fragment") == "rows":
             return _as_rows(parts, host_id, plan)
-        view = rescue_view(plan)
-        if not wants_fragment():
-            return view
-        return fragment("hosts/host/dialogs/rescue-form.html", plan=view, name=plan.node, asked=body)
+        title = f"Rescue the guests of {plan.node}?"
+        return await show_plan(
+            rescue_view(plan), title, _button(plan), "rescue", manual="dead-node", asked=body
+        )

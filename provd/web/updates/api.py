@@ -1,23 +1,25 @@
 """The API of updates, reboots and maintenance, and what the pages of hosts and cluster show about them."""
 
-from collections.abc import Iterable, Sequence
-from typing import Annotated, TypedDict
+from collections.abc import Sequence
+from typing import TypedDict
 
 from quart import Blueprint, Response, g
 
 from provd.domain.checks import Result, most_urgent_first
 from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host, HostId
-from provd.domain.operations import Kind, Operation, kind_words
+from provd.domain.operations import Kind, kind_words
 from provd.domain.text.wording import capitalized, listed
 from provd.domain.updates.kernels import Pin
 from provd.domain.updates.packages import UpdatePreview, Updates
 from provd.monitoring.health import nodes
 from provd.parts import Parts
+from provd.provisioning.preflight.choices import choice, choices_of, guest_consents
 from provd.provisioning.preflight.plan import (
     OperationPlanView,
+    PlanChoiceView,
+    PreflightCheckView,
     check_views,
-    guest_consents,
     interruptions,
     merged_plan,
     pinned_losses,
@@ -36,11 +38,9 @@ from provd.updates.start import (
     UpdateRequest,
 )
 from provd.web.http.endpoints import Accepted, endpoint
-from provd.web.json_views import OperationView, Time, operation_view, rfc3339
-from provd.web.rendering import fragment, wants_fragment
+from provd.web.json_views import OperationView, Time, rfc3339
+from provd.web.plans import DryRun, show_plan, started
 from provd.web.updates.rollout import RenewalStatus, rollout_view
-
-DryRun = Annotated[bool, "Only run the checks."]
 
 
 class PackageView(TypedDict):
@@ -117,17 +117,22 @@ def blueprint(parts: Parts) -> Blueprint:
     starter = parts.updates.update_starter
     pending = parts.updates.pending
 
-    def views(reports: Iterable[PreflightReport], kind: Kind) -> list[MemberCheckView]:
-        return [check_view(parts, report, kind) for report in reports]
-
-    def checked(report: PreflightReport, kind: Kind) -> MemberCheckView | Response:
-        """Return the response to a dry run for one node, as JSON or as an HTML fragment."""
-        return _checks_fragment(results := views([report], kind), kind) or results[0]
+    async def checked(report: PreflightReport, kind: Kind, body: object) -> MemberCheckView | Response:
+        """Return the response to a dry run for one node."""
+        plan = check_view(parts, report, kind, body)
+        if kind is Kind.MAINTENANCE:
+            title = f"Put {report.hostname} into maintenance?"
+            return await show_plan(plan, title, "Start maintenance", manual="updates#maintenance")
+        verb = kind_words(kind).capitalize()
+        return await show_plan(plan, plan["question"], verb, manual="updates", keeps=["unpin_kernel"])
 
     async def check_each(body: Request, kind: Kind) -> MemberCheckList | Response:
-        """Run a rollout's preflight checks for each node, and return them as JSON or as an HTML fragment."""
-        results = views((report for report, _ in await parts.updates.rollouts.check(body, kind)), kind)
-        return _checks_fragment(results, kind) or _rollout_plan(results, kind)
+        """Return the response to a dry run for a rollout."""
+        found = await parts.updates.rollouts.check(body, kind)
+        hosts = [check_view(parts, report, kind, body) for report, _ in found]
+        nodes = pending.nodes()
+        title = f"{kind_words(kind).capitalize()} {nodes[0].hostname if len(nodes) == 1 else 'the cluster'}"
+        return await show_plan(_rollout_plan(hosts, nodes, kind, body), f"{title}?", title, manual="updates")
 
     @api.get("/hosts/<id:host_id>/updates")
     @endpoint
@@ -159,8 +164,8 @@ def blueprint(parts: Parts) -> Blueprint:
         An update that is blocked gets status 409 with the blocking `checks`.
         """
         if not dry_run:
-            return _started(parts, await starter.start_node(host_id, g.actor, body))
-        return checked((await starter.check(host_id, body)).report, Kind.UPDATE)
+            return started(parts, await starter.start_node(host_id, g.actor, body))
+        return await checked((await starter.check(host_id, body)).report, Kind.UPDATE, body)
 
     @api.post("/cluster/update")
     @endpoint
@@ -183,9 +188,9 @@ def blueprint(parts: Parts) -> Blueprint:
         A reboot that is blocked gets status 409 with the blocking `checks`.
         """
         if not dry_run:
-            return _started(parts, await parts.updates.restart_starter.start_node(host_id, g.actor, body))
+            return started(parts, await parts.updates.restart_starter.start_node(host_id, g.actor, body))
         report, _ = await parts.updates.restart_starter.check_node(host_id, body)
-        return checked(report, Kind.REBOOT)
+        return await checked(report, Kind.REBOOT, body)
 
     @api.post("/cluster/restart")
     @endpoint
@@ -205,29 +210,20 @@ def blueprint(parts: Parts) -> Blueprint:
     ) -> Accepted[OperationView] | MemberCheckView | Response:
         """Migrate the guests of a node away, so that you can switch it off."""
         if not dry_run:
-            return _started(parts, await starter.start_maintenance(host_id, g.actor, body))
+            return started(parts, await starter.start_maintenance(host_id, g.actor, body))
         report = (await starter.checks.start_maintenance(host_id, restart_guests=body.restart_guests)).report
-        return checked(report, Kind.MAINTENANCE)
+        return await checked(report, Kind.MAINTENANCE, body)
 
     @api.delete("/hosts/<id:host_id>/maintenance")
     @endpoint
     async def end_maintenance(host_id: HostId) -> Accepted[OperationView]:
         """Verify a node that is in maintenance, and bring its guests back."""
-        return _started(parts, await starter.end_maintenance(host_id, g.actor))
+        return started(parts, await starter.end_maintenance(host_id, g.actor))
 
     return api
 
 
-def _started(parts: Parts, operation: Operation) -> Accepted[OperationView]:
-    return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
-
-
-def _checks_fragment(views: Sequence[MemberCheckView], kind: Kind) -> Response | None:
-    """Render the nodes' checks as an HTML fragment if a page has asked for one. Otherwise return None."""
-    return fragment("cluster/update-checks.html", checked=views, kind=kind) if wants_fragment() else None
-
-
-def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheckView:
+def check_view(parts: Parts, report: PreflightReport, kind: Kind, request: object) -> MemberCheckView:
     """Return a node's preflight checks for an update, reboot or maintenance, with its updates and effects."""
     pending = pending_view(parts, parts.app_state.host(report.host_id))
     installs = pending["summary"] if kind is Kind.UPDATE else ""
@@ -242,7 +238,7 @@ def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheck
         plan = plan_view(
             checks,
             report.message,
-            choices=guest_consents(checks, "restart_guests"),
+            choices=guest_consents(checks, request, "restart_guests"),
             losses=interruptions(report),
             effect=f"This migrates the guests of {name} to other nodes.",
             question=f"Put {name} into maintenance anyway?" if costs_a_vote else "",
@@ -253,7 +249,7 @@ def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheck
         plan = plan_view(
             checks,
             report.message,
-            choices=guest_consents(checks, "restart_guests", "shut_down_guests"),
+            choices=_reboot_choices(checks, kind, request),
             changes={verb: [f"{name}: {(outlook or pending)['summary']}"]},
             losses={"Erased": ["Nothing."]},
             question=f"{verb} {name}?",
@@ -262,13 +258,30 @@ def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheck
     return {**plan, "host_id": report.host_id, "hostname": name, "pending": pending, "outlook": outlook}
 
 
-def _rollout_plan(hosts: Sequence[MemberCheckView], kind: Kind) -> MemberCheckList:
-    """Return the plan of an update or reboot of several nodes."""
+def _reboot_choices(
+    checks: Sequence[PreflightCheckView], kind: Kind, request: object
+) -> list[PlanChoiceView]:
+    reboots = choices_of(request, "restart_hosts") if kind is Kind.UPDATE else []
+    return [*reboots, *guest_consents(checks, request, "restart_guests", "shut_down_guests")]
+
+
+def _rollout_plan(
+    hosts: Sequence[MemberCheckView], nodes: Sequence[Host], kind: Kind, request: Request
+) -> MemberCheckList:
+    """Return the plan of an update or reboot of these of the `nodes`."""
     verb = kind_words(kind).capitalize()
+    chosen = {host["host_id"] for host in hosts}
+    ticks = [
+        choice("hosts", node.id in chosen, label=node.hostname, item=node.id, group="Nodes") for node in nodes
+    ]
     plan = merged_plan(
         {host["hostname"]: host for host in hosts},
         "No node is blocked.",
-        lambda checks: guest_consents(checks, "restart_guests", "shut_down_guests"),
+        lambda checks: [
+            *ticks,
+            *_reboot_choices(checks, kind, request),
+            *choices_of(request, "window", "timezone"),
+        ],
     )
     return {
         **plan,

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 from datetime import timedelta
-from typing import Annotated, Literal, TypedDict
+from typing import Literal, TypedDict
 
 from quart import Blueprint, Response, g
 
@@ -10,13 +10,22 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Kind, Outcome
 from provd.domain.provisioning.restore import Restore
+from provd.domain.text.wording import counted
 from provd.domain.updates.rollout import RolloutNode, Wait, expected_end, next_step
 from provd.parts import Parts
+from provd.provisioning.preflight.choices import (
+    choice,
+    choices_of,
+    guest_consents,
+    untested_consents,
+)
+from provd.provisioning.rebuild.start import node_request
 from provd.store.database import now
 from provd.updates.rollout import RenewalRequest
-from provd.web.hosts.checked_hosts import CheckedHosts, checked_hosts
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import Time, rfc3339
+from provd.web.plans import DryRun, show_plan
+from provd.web.provisioning.rebuild import CheckedHosts, plan_of_hosts, rebuild_plan, whole_cluster
 
 
 class RenewedHostView(TypedDict):
@@ -75,24 +84,44 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.post("")
     @endpoint
     async def renew_cluster(
-        body: RenewalRequest,
-        *,
-        dry_run: Annotated[bool, "Only check whether the hosts can be rebuilt."] = False,
+        body: RenewalRequest, *, dry_run: DryRun = False
     ) -> Accepted[RenewalStatus] | CheckedHosts | Response:
         """Rebuild nodes of the cluster, one at a time. Erases their disks."""
-        if dry_run:
-            checked = await rollout_runner.check(body)
-            names = {report.hostname.lower() for report, _ in checked}
-            cluster = next((facts.cluster for _, facts in checked if facts.cluster is not None), None)
-            if (
-                cluster is not None
-                and body.hosts
-                and any(node.name.lower() not in names for node in cluster.nodes)
-            ):
-                cluster = None
-            return checked_hosts(checked, whole_cluster=cluster.name if cluster else None, verb="renew")
-        await rollout_runner.start(body, g.actor)
-        return Accepted({"renewal": rollout_view(parts)})
+        if not dry_run:
+            await rollout_runner.start(body, g.actor)
+            return Accepted({"renewal": rollout_view(parts)})
+        checked = await rollout_runner.check(body)
+        cluster = next((facts.cluster.name for _, facts in checked if facts.cluster is not None), None)
+        plan = plan_of_hosts(
+            [rebuild_plan(parts, node_request(body), each) for each in checked],
+            "All nodes can be rebuilt.",
+            lambda checks: [
+                choice(
+                    "keep_root_password",
+                    body.keep_root_password is not False,
+                    label="Keep the root passwords that provd has not installed",
+                    question="Keep the root passwords that provd has not installed?",
+                    yes=None,  # With true, a node would also keep one that provd has installed.
+                ),
+                *guest_consents(checks, body, "restart_guests"),
+                *untested_consents(check for report, _ in checked for check in report.checks),
+                choice("restore", body.restore or Restore.EVERYTHING),
+                *choices_of(body, "window", "timezone"),
+            ],
+            whole_cluster(checked) if body.hosts else cluster,
+        )
+        plan |= {
+            "changes": {
+                **plan["changes"],
+                "Rebuild": ["One node at a time leaves the cluster, is installed, and joins it again."],
+            },
+            "question": "Rebuild them in this order?",
+        }
+        title = f"Rebuild {counted(checked, 'node')}?"
+        typed = plan["whole_cluster"] or "renew"
+        return await show_plan(
+            plan, title, "Erase and rebuild", typed=typed, keeps=["hosts"], manual="rebuild"
+        )
 
     @routes.post("/pause")
     @endpoint

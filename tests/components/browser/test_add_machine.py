@@ -9,28 +9,40 @@ from support.browser.appearance import Screenshots
 from support.browser.contexts import Visit
 from support.browser.homelab import Homelab, open_homelab
 from support.browser.pages import open_page
-from support.daemon.new_machine import add_type, inspect_beside_a_mirror, inspect_beside_a_qdevice, wipes
+from support.daemon.new_machine import (
+    add_type,
+    inspect,
+    inspect_beside_a_mirror,
+    inspect_beside_a_qdevice,
+    wipes,
+)
 
 
 def test_installs_a_mirror_on_the_disks_that_it_names(
-    lab: Homelab, visit: Visit, screenshots: Screenshots
+    lab: Homelab, visit: Visit, screenshots: Screenshots, browser_errors
 ) -> None:
+    browser_errors.tolerate("status of 422")  # An address is checked while it is half changed.
     machine, host = lab.do(inspect_beside_a_mirror, lab.world)
     page = visit(lab, motion="reduce")
     open_page(page, f"/hosts/{host['id']}/add")
     system = page.get_by_label("File system")
-    erased = page.locator("#add-erased li")
+    raid = page.get_by_label("RAID level")
+    erased = page.locator("#plan-effect")
     install = page.get_by_role("button", name="Install")
-    expect(system).to_have_value("ZFS mirror on 2 disks")
-    expect(erased).to_contain_text(["S6B0NX1", "S6B0NX2"])
+    expect(page.locator("#plan-values")).to_contain_text("ZFS mirror on 2 disks")
+    expect(erased).to_contain_text(re.compile("S6B0NX1.*S6B0NX2"))
 
-    system.select_option("ext4 on one disk")
-    expect(page.get_by_role("radio", checked=True)).to_have_count(1)
-    system.select_option("ZFS mirror on 2 disks")
-    expect(erased).to_have_count(1)
-    expect(page.locator("#add-disks input:invalid")).to_have_count(1)
+    # A change of the file system never selects other disks.
+    system.select_option("ext4")
+    expect(raid).to_have_count(0)
+    expect(install).to_be_disabled()
+    page.get_by_label("S6B0NX2").uncheck()
+    expect(page.locator("#plan-values")).to_contain_text("ext4 on one disk")
+    system.select_option("zfs")
+    raid.select_option(label="raid1: a mirror")
+    expect(page.locator("#plan-verdict")).to_contain_text("Blocked")
     page.get_by_label("S6B0NX0").check()
-    expect(erased).to_contain_text(["ZFS pool <b>tank</b>", "S6B0NX1"])
+    expect(erased).to_contain_text(re.compile("ZFS pool <b>tank</b>.*S6B0NX1"))
     page.get_by_label("To erase, type new").fill("new")
 
     # A refresh of the page keeps the choice.
@@ -43,8 +55,8 @@ def test_installs_a_mirror_on_the_disks_that_it_names(
     address.fill("127.78.0.5/24")
     gateway.fill("127.78.0.1")
     install.click()
-    expect(page.get_by_text("Correct the address, or confirm")).to_be_visible()
-    expect(page.locator("#add-warnings")).to_contain_text("are outside 127.77.1.0/24")
+    expect(page.locator("#plan-form input:invalid")).to_have_accessible_name("Use this address anyway")
+    expect(page.locator("#plan-checks")).to_contain_text("are outside 127.77.1.0/24")
     screenshots.observe(page, "add: a mirror and an address outside")
     assert wipes(machine) == [0] * 4
 
@@ -65,16 +77,45 @@ def test_the_server_type_decides_the_form(lab: Homelab, visit: Visit, screenshot
     lab.do(partial(add_type, lab.world, "any", boot_disk="S6B0NX0", filesystem="zfs", raid="raid1"))
     page = visit(lab, motion="reduce")
     open_page(page, f"/hosts/{host['id']}/add")
-    expect(page.get_by_label("File system")).to_have_value("ZFS mirror on 2 disks")
-    expect(page.locator("#add-disks input:checked")).to_have_count(0)
-    expect(page.locator("#add-disks-note")).to_contain_text("S6B0NX0 (server type any), but")
+    expect(page.get_by_label("RAID level")).to_have_value('"raid1"')
+    expect(page.locator("[name=disks]:checked")).to_have_count(0)
+    expect(page.locator("#plan-checks")).to_contain_text("S6B0NX0 (server type any), but")
     screenshots.observe(page, "add: the disk of the type has data")
 
     page.get_by_label("S6B0NX1").check()
     page.get_by_label("S6B0NX2").check()
-    expect(page.locator("#add-plan")).to_contain_text("ZFS mirror on 2 disks · server type any")
-    expect(page.locator("#add-plan")).to_contain_text("S6B0NX1, S6B0NX2 · your choice")
+    expect(page.locator("#plan-values")).to_contain_text("ZFS mirror on 2 disks · server type any")
+    expect(page.locator("#plan-values")).to_contain_text("S6B0NX1, S6B0NX2 · your choice")
     screenshots.observe(page, "add: the plan")
+
+
+def test_the_form_follows_a_correction_of_the_type(lab, page):
+    addresses = {
+        "first": "127.77.1.50/24",
+        "last": "127.77.1.59",
+        "gateway": "127.77.1.254",
+        "dns": "127.77.1.254",
+    }
+    lab.do(add_type, lab.world, "any", addresses=addresses)
+    host = lab.do(inspect, lab.world, lab.machine(4), server_type="any")
+    open_page(page, f"/hosts/{host['id']}/add")
+    expect(page.get_by_label("Gateway")).to_have_value("127.77.1.254")
+    lab.do(add_type, lab.world, "any", addresses=addresses | {"gateway": "127.77.1.253"})
+    expect(page.get_by_label("Gateway")).to_have_value("127.77.1.253")
+    expect(page.locator("#plan-values")).to_contain_text("127.77.1.50/24 · server type any")
+
+
+def test_a_proposal_that_is_refused_can_be_corrected(lab, page, browser_errors):
+    browser_errors.announce("status of 4(09|22)")
+    machine = lab.machine(4)
+    host = lab.do(inspect, lab.world, machine)
+    address = {"cidr": f"{machine.ip}/24", "gateway": "127.77.1.254", "dns": "127.77.1.254"}
+    lab.register(lab.machine(5), options={"address": address})
+    open_page(page, f"/hosts/{host['id']}/add")
+    field = page.get_by_label("Address", exact=True)
+    expect(field).to_have_attribute("aria-invalid", "true")
+    field.fill("127.77.1.44/24")
+    expect(page.get_by_role("button", name="Install")).to_be_enabled()
 
 
 def test_asks_for_consent_only_to_what_is_untested_here(tmp_path, visit, browser_errors):
@@ -86,19 +127,17 @@ def test_asks_for_consent_only_to_what_is_untested_here(tmp_path, visit, browser
         open_page(page, f"/hosts/{host['id']}/add")
         consent = page.get_by_role("checkbox", name="was not tested on real systems")
         expect(consent).to_have_accessible_name(re.compile("QDevice"))
-        expect(page.locator("#add-warnings")).to_contain_text("accept the risk")
+        expect(page.locator("#plan-checks")).to_contain_text("accept the risk")
 
         consent.check()
-        expect(page.locator("#add-warnings")).not_to_contain_text("accept the risk")
+        expect(page.locator("#plan-checks")).not_to_contain_text("accept the risk")
         expect(consent).to_be_checked()
 
         name = page.locator("[name=hostname]")
         taken = page.get_by_text("machine is called pve1")
         name.fill("pve1")
-        expect(page.locator("#add-warnings")).to_contain_text("machine is called pve1")
-        page.get_by_role("button", name="Install").click()
-        expect(page.locator("#add-warnings")).to_be_empty()
         expect(taken).to_have_count(1)
+        expect(page.get_by_role("button", name="Install")).to_be_disabled()
         name.fill("new")
         page.get_by_role("button", name="Install").click()
         page.wait_for_url("**/ops/*")

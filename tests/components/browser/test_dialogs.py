@@ -1,5 +1,7 @@
 """The dialogs of a node with guests: safe defaults, and a gesture for each kind of loss."""
 
+import json
+
 from playwright.sync_api import expect
 
 from deploy.lab.cluster.state import Guest
@@ -23,22 +25,22 @@ def test_the_rebuild_dialog_sends_what_it_shows(tmp_path, visit):
         lab.do(lab.world.power_on_node, machine)
         page = visit(lab)
         open_page(page, f"/hosts/{host['id']}")
-        go = page.locator("#rebuild-go")
-        restore = page.locator("#rebuild-restore")
-        keep_password = page.locator("#rebuild-root")
+        go = page.locator("#plan-go")
+        restore = page.locator("#plan-restore")
+        keep_password = page.locator("#plan-keep_root_password")
 
         open_rebuild(page)
         expect(go).to_be_enabled()
         keep_password.uncheck()
-        expect(page.locator("#rebuild-root-note")).to_be_visible()
-        page.locator("#restoration > summary").click()
-        restore.select_option("clean")
+        expect(page.locator("[data-list=password]")).to_be_visible()
+        page.locator("#plan-options > summary").click()
+        restore.select_option(label="Clean: nothing of the old system")
         expect(keep_password).to_have_count(0)
         page.keyboard.press("Escape")
         open_rebuild(page)
         expect(go).to_be_enabled()
 
-        expect(restore).to_have_value("everything")
+        expect(restore).to_have_value('"everything"')
         expect(keep_password).to_be_checked()
         page.get_by_label("To erase, type pve3").fill("pve3")
         with page.expect_request(f"**/api/hosts/{host['id']}/rebuild") as sent:
@@ -66,10 +68,10 @@ def test_the_dialog_says_which_read_of_a_slow_node_it_waits_for(tmp_path, monkey
 
         with faulty(machine.root, "lsblk", "*", f"until [ -e {answers} ]; do sleep 0.1; done"):
             open_rebuild(page)
-            expect(page.locator("#verdict")).to_contain_text("Checking: waiting for pve3 to report")
-            expect(page.locator("#rebuild-go")).to_be_disabled()
+            expect(page.locator("#plan-verdict")).to_contain_text("Checking: waiting for pve3 to report")
+            expect(page.locator("#plan-go")).to_be_disabled()
             answers.touch()
-            expect(page.locator("#rebuild-go")).to_be_enabled()
+            expect(page.locator("#plan-go")).to_be_enabled()
 
 
 def test_a_node_loses_nothing_by_default(tmp_path, visit, browser_errors):
@@ -84,40 +86,42 @@ def test_a_node_loses_nothing_by_default(tmp_path, visit, browser_errors):
         page = visit(lab)
         open_page(page, f"/hosts/{host['id']}")
         dialog = page.get_by_role("dialog")
-        go = page.locator("#rebuild-go")
+        go = page.locator("#plan-go")
 
         # A container must restart to move. Overriding that would give it up.
         open_rebuild(page)
-        expect(dialog.get_by_label("Migrate them")).to_be_checked()
-        expect(dialog.get_by_label("Migrate them")).to_be_in_viewport()
-        expect(page.locator("#rebuild-plan")).to_contain_text("pve3 leaves the cluster")
+        guests = dialog.get_by_label("Its guests")
+        expect(guests).to_have_value("true")
+        expect(guests).to_be_in_viewport()
+        expect(page.locator("#plan-changes")).to_contain_text("leaves the cluster")
+        expect(dialog.locator("[data-list=interrupted]")).to_have_text("CT 100 (files)")
         expect(go).to_be_enabled()
-        dialog.get_by_label("may restart: CT 100 (files)").uncheck()
-        expect(page.locator("#verdict")).to_contain_text("Blocked")
+        dialog.get_by_label("may restart").uncheck()
+        expect(page.locator("#plan-verdict")).to_contain_text("Blocked")
         expect(go).to_be_disabled()
         dialog.get_by_label("may restart").check()
         expect(go).to_be_enabled()
-        expect(page.locator("#rebuild-lost")).to_have_count(0)
+        expect(page.locator("#plan-discarded")).to_have_count(0)
 
-        dialog.get_by_label("Discard them").check()
-        expect(page.locator("#rebuild-lost")).to_be_visible()
+        guests.select_option(label="Discard them, losing local disks")
+        expect(page.locator("#plan-discarded")).to_be_visible()
         dialog.get_by_label("To erase, type pve3").fill("pve3")
-        for box in page.locator("#rebuild-override input").all():
+        for box in page.locator("#plan-override input").all():
             box.check()
         assert not is_valid(dialog)
-        page.locator("#rebuild-lost").get_by_label("CT 100 (files)").check()
+        page.locator("#plan-discarded").get_by_label("CT 100 (files)").check()
         assert is_valid(dialog)
         page.keyboard.press("Escape")
         open_rebuild(page)
-        expect(page.locator("#rebuild-lost")).to_have_count(0)
-        expect(dialog.get_by_label("Migrate them")).to_be_checked()
+        expect(guests).to_have_value("true")
+        expect(page.locator("#plan-discarded")).to_have_count(0)
 
         # A guest that cannot move is given up alone.
         with lab.world.cluster.edit() as state:
             state.guests += [Guest(vmid=101, node="pve3", name="gpu", config={"hostpci0": "0000:01:00"})]
         dialog.get_by_role("button", name="Check again").click()
-        expect(page.locator("#rebuild-lost label")).to_have_text(["VM 101 (gpu)"])
-        expect(page.locator("#rebuild-confirm")).to_have_attribute("data-given-up", "[101]")
+        expect(page.locator("#plan-discarded label")).to_have_text(["VM 101 (gpu)"])
+        assert json.loads(page.locator("#plan-form").get_attribute("data-shown"))["give_up"] == [101]
         page.keyboard.press("Escape")
 
         choose(page, "Edit…")
@@ -137,10 +141,10 @@ def test_a_node_loses_nothing_by_default(tmp_path, visit, browser_errors):
         with lab.world.cluster.edit() as state:
             state.guests = [Guest(vmid=100, node="pve3", name="files")]
         choose(page, "Remove…")
-        dialog.get_by_label("Also remove it from the cluster").check()
-        expect(page.locator("#removal")).to_contain_text("Its guests migrate to other nodes: VM 100 (files)")
+        dialog.get_by_role("button", name="Also from the cluster").click()
+        expect(page.locator("[data-list=migrated]")).to_have_text("VM 100 (files)")
         assert not is_valid(dialog)
-        dialog.get_by_label("Also erase all its disks").check()
+        dialog.get_by_role("button", name="Also erase its disks").click()
         expect(dialog.get_by_label("To erase, type pve3")).to_be_visible()
         page.keyboard.press("Escape")
         choose(page, "Remove…")

@@ -42,9 +42,11 @@ def test_a_bad_value_gets_one_verdict(tmp_path, visit, browser_errors, screensho
                 earlier = {name: field.input_value() for name, field in fields.items()}
                 for name, field in fields.items():
                     field.fill(bad.values[name])
-                form.locator("[type=submit]").click()
+                is_plan = form_id == "#plan-form"  # It checks without a click.
+                if not is_plan:
+                    form.locator("[type=submit]").click()
+                    expect(fields[bad.field]).to_be_focused()
                 expect(problem_at(fields[bad.field])).to_contain_text(bad.words)
-                expect(fields[bad.field]).to_be_focused()
                 expect(form).not_to_contain_text(re.compile(r"\b(hostname|mac|serial|cidr|gateway|dns):"))
                 if bad.words == "is the address of the node pve3":
                     screenshots.observe(page, f"{form_id}: a taken address")
@@ -63,23 +65,20 @@ def test_a_bad_value_gets_one_verdict(tmp_path, visit, browser_errors, screensho
         choose(page, "Edit…")
         refuses("#edit-form", BAD_VALUES)
         open_page(page, f"/hosts/{host['id']}/add")
-        refuses("#add-form", [bad for bad in BAD_VALUES if bad.fits_install])
+        refuses("#plan-form", [bad for bad in BAD_VALUES if bad.fits_install])
         assert lab.call("GET", "/api/hosts/export") == before
 
 
-def test_an_installation_overwrites_no_newer_edit(lab, page, browser_errors):
-    browser_errors.announce("status of 412")
-    host = lab.do(inspect, lab.world, machine := lab.machine(4))
+def test_an_installation_follows_a_newer_edit(lab, page):
+    host = lab.do(inspect, lab.world, lab.machine(4))
     open_page(page, f"/hosts/{host['id']}/add")
+    form = page.locator("#plan-form")
+    expect(page.locator("#plan-go")).to_be_enabled()
     lab.call("POST", f"/api/hosts/{host['id']}/edit", {"hostname": "other"})
-    form = page.locator("#add-form")
-    press(form, "Install")
-    expect(form).to_contain_text(CHANGED)
-    assert machine.wipes() == 0
-    page.reload()
     expect(form.get_by_label("Name", exact=True)).to_have_value("other")
     press(form, "Install")
     page.wait_for_url("**/ops/*")
+    assert lab.call("GET", f"/api/hosts/{host['id']}")["hostname"] == "other"
 
 
 def test_the_dialogs_of_a_host_drop_and_overwrite_nothing(lab, page, browser_errors):

@@ -103,19 +103,16 @@ def test_rebuilds_several_hosts(lab: Homelab, page: Page) -> None:
         page.get_by_role("region", name="Selection").get_by_role("button", name="Rebuild…").click()
         dialog = page.get_by_role("dialog")
         expect(dialog.get_by_role("status")).to_have_text("2 hosts will be rebuilt, 1 left out.")
-        expect(dialog.get_by_role("listitem").filter(has_text="nuc3")).to_contain_text(
-            "Left out: nuc3 is busy"
-        )
-        expect(dialog.get_by_role("listitem").filter(has_text="nuc1")).to_contain_text("/dev/nvme0n1")
+        expect(dialog.locator("[data-list='left out']")).to_contain_text("nuc3 is busy")
+        expect(page.locator("#plan-effect")).to_contain_text("/dev/nvme0n1 of nuc1")
         go = dialog.get_by_role("button", name="Erase and rebuild")
-        dialog.get_by_label("To erase, type").fill("rebuild 3")
+        dialog.get_by_label("To erase, type rebuild 2").fill("rebuild 3")
         go.click()
-        expect(dialog.get_by_role("alert")).to_contain_text("rebuild 2")
+        expect(dialog.locator("input:invalid")).to_have_count(1)
         assert len(lab.call("GET", "/api/operations")["operations"]) == 1
         dialog.get_by_label("To erase, type").fill("rebuild 2")
         go.click()
-        expect(dialog.get_by_role("link", name=re.compile("operation"))).to_have_count(2)
-        dialog.get_by_role("button", name="Close").click()
+        expect(page.locator("#told")).to_have_text("2 installations started.")
         for host in ({"id": 1}, {"id": 2}):
             expect(word(tile(page, host), "pxe_ready")).to_be_visible()
         expect(page.get_by_role("region", name="Selection")).to_be_visible()  # the one that was left out
@@ -137,11 +134,11 @@ def test_several_nodes_show_their_disks_and_the_real_obstacle(tmp_path, visit, s
         page.get_by_text("Filter and select").click()
         page.get_by_role("checkbox", name="Select all shown").check()
         page.get_by_role("region", name="Selection").get_by_role("button", name="Rebuild…").click()
-        expect(page.locator("#bulk-verdict")).to_have_text("1 host will be rebuilt, 1 left out.")
+        expect(page.locator("#plan-verdict")).to_have_text("1 host will be rebuilt, 1 left out.")
         assert re.search(r"\d [GT]i?B", disk)
-        expect(page.locator("#bulk-hosts [data-host='1']")).to_contain_text(disk)
-        left_out = page.locator("#bulk-hosts [data-host='2']")
-        expect(left_out).to_contain_text(re.compile("must restart to migrate.*104.*on its own page"))
+        expect(page.locator("#plan-effect")).to_contain_text(disk)
+        left_out = page.locator("[data-list='left out']")
+        expect(left_out).to_contain_text(re.compile("must restart to migrate.*104.*page of each host"))
         screenshots.observe(page, "rebuild of several nodes")
 
 

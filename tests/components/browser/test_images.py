@@ -46,6 +46,9 @@ def test_a_refused_upload_has_failed(lab, page, browser_errors, tmp_path):
 
 def test_an_iso_is_downloaded(lab: Homelab, page: Page) -> None:
     """The one that matches the cluster is preselected."""
+    with lab.world.cluster.edit() as state:
+        state.profile = "pve91"
+    lab.call("POST", "/api/cluster")
     open_page(page, "/images")
     with never_loaded_again(page):
         page.get_by_role("button", name="Download from Proxmox…").click()

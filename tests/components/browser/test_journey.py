@@ -32,7 +32,7 @@ def ask_for_rebuild(page: Page, hostname: str) -> None:
     choose(page, "Install without inspection…")
     dialog = page.get_by_role("dialog")
     expect(dialog.get_by_text("/dev/nvme0n1").first).to_be_visible()
-    dialog.locator("[name=hostname]").fill(hostname)
+    dialog.get_by_label("To erase, type").fill(hostname)
 
 
 def rebuild(page: Page, hostname: str) -> Json:
@@ -87,7 +87,7 @@ def test_a_rebuild_needs_the_hostname(lab: Homelab, page: Page) -> None:
         ask_for_rebuild(page, name)
         expect(go).to_be_enabled()  # the checks are done
         go.click()
-        assert page.locator("[name=hostname]").evaluate_all(
+        assert page.get_by_label("To erase, type").evaluate_all(
             "them => them.some((it) => it.matches(':invalid'))"
         )
         page.keyboard.press("Escape")
@@ -132,6 +132,7 @@ def test_a_failed_join_is_retried(lab: Homelab, page: Page) -> None:
         compare(page)
     lab.world.set_faults(corosync_fails=False)
     retry.click()
+    page.locator("#plan-go").click()
     page.wait_for_url("**/ops/2")
     expect(word(page.locator("#outcome"), "done")).to_be_visible()
     compare(page)
@@ -165,6 +166,7 @@ def test_a_profile_is_applied_again(trusted: Homelab, visit: Visit) -> None:
     compare(page)
     expect(page.get_by_role("region", name="Steps")).to_contain_text("no-such-package")
     page.get_by_role("button", name="Apply the profile").click()
+    page.locator("#plan-go").click()
     page.wait_for_url("**/ops/3")
     expect(word(page.locator("#outcome"), "failed")).to_be_visible()
     compare(page)

@@ -26,9 +26,9 @@ def test_the_page_shows_the_drift_and_confirms_the_disks_of_a_pool(tmp_path, vis
         expect(page.locator("#drift")).to_contain_text("2.debian.pool.ntp.org → ntp.lan")
         screenshots.observe(page, "host-drift")
         page.locator("#profile").get_by_role("button", name="Apply profile…").click()
-        expect(page.locator("#profile-plan")).to_contain_text(machine.hardware.disks[1].serial)
+        expect(page.locator("#plan-changes")).to_contain_text(machine.hardware.disks[1].serial)
         screenshots.observe(page, "host-apply-profile")
-        page.locator("#profile-form [type=submit]").click()
+        page.locator("#plan-go").click()
         expect(page.locator("#script-output")).to_contain_text("<b>no licence")
         screenshots.observe(page, "operation-script-failed")
 

@@ -18,6 +18,8 @@ def test_paused_operations_are_resumed_or_cancelled(lab: Homelab, page: Page) ->
     lab.stop()
     rmtree(lab.world.lab.directory / "run")
     lab.start()
+    refusal = lab.call("POST", f"/api/hosts/{hosts[0]['id']}/repair", expect=409)
+    assert f"provd operation resume {operations[0]['id']}" in refusal["detail"]
     open_page(page, "/")
     with never_loaded_again(page):
         expect(page.get_by_role("heading", name="3 operations are paused")).to_be_visible()
@@ -42,7 +44,7 @@ def test_paused_operations_are_resumed_or_cancelled(lab: Homelab, page: Page) ->
 
 
 def test_a_confirmation_is_only_for_the_checked_selection(lab: Homelab, page: Page) -> None:
-    """It disappears when the user selects other hosts."""
+    """Other hosts get a new plan."""
 
     def without_cluster(document: Json) -> None:
         del document["proxmox"]["existing_node"], document["proxmox"]["join_fingerprint"]
@@ -60,6 +62,7 @@ def test_a_confirmation_is_only_for_the_checked_selection(lab: Homelab, page: Pa
     page.get_by_role("button", name="Check the hosts").click()
     confirm = page.get_by_role("button", name="and create the cluster")
     expect(confirm).to_have_text("Erase 2 hosts and create the cluster")
+    page.keyboard.press("Escape")
     page.get_by_label("nuc2").uncheck()
     expect(confirm).to_have_count(0)
     page.get_by_role("button", name="Check the hosts").click()
@@ -70,13 +73,13 @@ def test_the_dialog_can_trust_the_first_machine(lab: Homelab, page: Page) -> Non
     host = lab.register(lab.machine(1), serial=None)
     open_page(page, f"/hosts/{host['id']}")
     choose(page, "Install without inspection…")
-    expect(page.locator("#rebuild-go")).to_be_enabled()
+    expect(page.locator("#plan-go")).to_be_enabled()
     page.get_by_text("Options", exact=True).click()
     trust = page.get_by_label("Trust the first machine")
     expect(trust).not_to_be_checked()
     trust.check()
-    page.locator("#rebuild-hostname").fill(host["hostname"])
-    page.locator("#rebuild-go").click()
+    page.locator("#plan-form .typed input").fill(host["hostname"])
+    page.locator("#plan-go").click()
     page.wait_for_url("**/ops/*")
     assert lab.world.rows("SELECT trusts_first FROM identities") == [(1,)]
 
@@ -91,13 +94,12 @@ def test_a_refused_password_is_shown_at_its_field(
     host = lab.register(lab.machine(1))
     open_page(page, f"/hosts/{host['id']}")
     choose(page, "Install without inspection…")
-    expect(page.locator("#rebuild-form")).not_to_have_attribute("data-checking", "")
-    field = page.locator("#rebuild-password")
+    field = page.locator("#plan-cluster_password")
     field.fill("wrong")
     field.blur()
     expect(field).to_have_accessible_error_message(re.compile("rejected the cluster's root password"))
-    expect(page.locator("#rebuild-go")).to_be_disabled()
+    expect(page.locator("#plan-go")).to_be_disabled()
     field.fill(lab.world.password)
     field.blur()
-    expect(page.locator("#rebuild-go")).to_be_enabled()
+    expect(page.locator("#plan-go")).to_be_enabled()
     expect(page.locator(".field-problem")).to_have_count(0)

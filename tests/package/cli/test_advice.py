@@ -27,11 +27,9 @@ NEW_HOSTS = ("host install", "host join", "cluster create")
 RESTARTS = ("host update", "host restart", "cluster update", "cluster restart", "cluster schedule set")
 
 CALLERS = {
-    "provd/provisioning/rebuild/start.py": REBUILDS,
+    "provd/provisioning/rebuild/start.py": (*REBUILDS, "host install", "cluster create"),
     "provd/provisioning/rebuild/missing_options.py": ("preflight", "host rebuild"),
-    "provd/provisioning/add/start.py": ("host install",),
     "provd/provisioning/manual_install/start.py": ("host join",),
-    "provd/provisioning/add/create_cluster.py": ("cluster create",),
     "provd/recovery/replace/checks.py": ("host replace",),
     "provd/updates/checks.py": (*RESTARTS, "host maintenance"),
     "provd/recovery/move/checks.py": ("host move",),

@@ -172,6 +172,14 @@ async def get(parts: Parts, path: str, **headers: str) -> Response:
     return await app_of(parts).test_client().get(path, headers=headers)
 
 
+async def dialog(parts: Parts, path: str, request: object = None, way: str = "plan") -> str:
+    """The form of the plan that this route makes."""
+    client = app_of(parts).test_client()
+    response = await client.post(path, json=request or {}, headers={"X-Fragment": way})
+    assert response.status_code == 200, await response.get_data(as_text=True)
+    return await response.get_data(as_text=True)
+
+
 async def html(parts: Parts, path: str) -> str:
     response = await get(parts, path)
     assert response.status_code == 200, await response.get_data(as_text=True)

@@ -73,6 +73,11 @@ def advised_options() -> Iterator[list[list[str]]]:
 
 def test_each_advised_field_and_checkbox_exists() -> None:
     pages = "".join(file.read_text() for file in ROOT.glob("provd/web/templates/**/*.html"))
+    pages += "".join(  # The labels of the choices of plans, without the advice that names them.
+        re.sub(r"use_option\(.*?\)", "", source, flags=re.DOTALL)
+        for file in ROOT.glob("provd/**/*.py")
+        if "choice(" in (source := file.read_text())
+    )
     requests = "".join(
         source
         for file in ROOT.glob("provd/**/*.py")

@@ -6,7 +6,19 @@ from pathlib import Path
 
 import pytest
 
-from package.web.page_lab import EVIL, HASH, Page, config_in, every_page, get, host_in, html, note, sighted
+from package.web.page_lab import (
+    EVIL,
+    HASH,
+    Page,
+    config_in,
+    dialog,
+    every_page,
+    get,
+    host_in,
+    html,
+    note,
+    sighted,
+)
 from provd.config.provisioning import load_config
 from provd.domain.activity import Level
 from provd.domain.hosts import Mac, OperationId
@@ -43,11 +55,11 @@ async def test_pages_show_every_state(parts: Parts, state: State) -> None:
 async def test_asks_for_the_password_only_without_a_file(parts: Parts) -> None:
     """An entered password is valid for one operation only."""
     host = await host_in(parts, State.FIRST_BOOT)
-    assert "rebuild-password" in Page(await html(parts, f"/hosts/{host.id}")).all("id")
+    assert "plan-cluster_password" in await dialog(parts, f"/api/hosts/{host.id}/rebuild?dry_run=true")
     parts.proxmox.passwords.give(OperationId(1), Secret("hunter2"))
-    assert "rebuild-password" in Page(await html(parts, f"/hosts/{host.id}")).all("id")
+    assert "plan-cluster_password" in await dialog(parts, f"/api/hosts/{host.id}/rebuild?dry_run=true")
     parts.proxmox.passwords.configured = Secret("hunter2")
-    assert "rebuild-password" not in Page(await html(parts, f"/hosts/{host.id}")).all("id")
+    assert "plan-cluster_password" not in await dialog(parts, f"/api/hosts/{host.id}/rebuild?dry_run=true")
 
 
 async def test_banners(parts: Parts) -> None:

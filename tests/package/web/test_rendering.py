@@ -9,14 +9,12 @@ import pytest
 from package.web import node
 from package.web.page_lab import EVIL, Page, get, host_in, html, note
 from provd.domain.activity import Level
-from provd.domain.checks import ok
 from provd.domain.lifecycle import State
 from provd.parts import Parts
-from provd.provisioning.preflight.plan import preflight_check_view
 from provd.store import activity
 from provd.web.app import create_app
 from provd.web.http import assets, events
-from provd.web.rendering import DRAWER_LINES, MENU, NAVIGATION, environment
+from provd.web.rendering import DRAWER_LINES, MENU, NAVIGATION
 
 STATIC = assets.static_folder()
 SCRIPTS = {path.name: path for path in STATIC.rglob("*.js")}
@@ -263,18 +261,3 @@ async def test_the_security_policy_of_the_worker(parts: Parts) -> None:
         response = await create_app(parts).test_client().get(path)
         policy = response.headers["Content-Security-Policy"].split("; ")
         assert {"worker-src 'self'", "script-src 'self'", "connect-src 'self'"} <= set(policy)
-
-
-def test_checks_of_several_hosts_have_different_ids() -> None:
-    """A page that is updated in place keeps open what the user has opened, by its id."""
-    checks = [preflight_check_view(ok("cluster", "All nodes are online."))]
-    host = {"hostname": "pve1", "verdict": "ok", "disks": ["/dev/sda"], "forecast": None, "checks": checks}
-    host |= {
-        "untested": [],
-        "accept_untested": [],
-        "member": False,
-        "root_password": {"message": "", "can_keep": False, "is_kept": True},
-    }
-    template = environment().get_template("hosts/checked-hosts.html")
-    ids = Page(template.render(checked=[host, host], confirm="renew", button="Renew")).all("id")
-    assert len(ids) == len(set(ids))

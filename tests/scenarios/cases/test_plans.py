@@ -1,5 +1,9 @@
 """Each channel gets the same plan, and what starts is what was shown."""
 
+import json
+
+from package.web.page_lab import Page
+from provd.domain.text.channels import Channel, in_words_of
 from scenarios.cases.past_operations import kinds
 from scenarios.cases.three_nodes import connected
 from scenarios.homelabs.owner import Owner
@@ -39,29 +43,54 @@ async def test_no_start_interrupts_a_guest_that_its_plan_has_not_named(tmp_path)
         await world.call("POST", f"{host}/restart", MAY_RESTART | plan["as_shown"], expect=202)
 
 
-async def test_a_terminal_a_script_and_the_api_get_the_same_plan(tmp_path):
+async def assert_one_plan(terminal, line, path, request, *answers):
+    """The API, the page, a script and a terminal get the same plan for the command `line`."""
+    world = terminal.site.world
+    url = path if path.endswith("-check") else f"{path}?dry_run=true"
+    plan = await world.call("POST", url, request)
+    of_script = await terminal.read(f"{line} --dry-run")
+    for field in ("changes", "losses", "effect", "question", "as_shown"):
+        assert of_script[field] == plan[field], line
+    form = await world.client.post(url, json=request, headers={"X-Fragment": "plan"})
+    page = Page(form.text)
+    assert json.loads(page.by_id("plan-form")["data-shown"]).items() >= plan["as_shown"].items(), line
+    texts = [plan["effect"], *(text for lines in plan["losses"].values() for text in lines)]
+    assert all(squeezed(in_words_of(Channel.PAGE, text)) in squeezed(page.text) for text in texts), line
+    if plan["question"]:
+        status, said = await terminal.converse(line, *answers, Answer(plan["question"], "n"))
+        assert status == 130, said
+        assert all(squeezed(in_words_of(Channel.COMMAND, text)) in squeezed(said) for text in texts), said
+
+
+def squeezed(text):
+    return "".join(text.replace("`", "").split())
+
+
+async def test_each_channel_gets_the_same_plan(tmp_path):
     async with connected(tmp_path) as terminal:
+        world = terminal.site.world
         host = await path_of_pve3(terminal)
-        for line, path in REQUESTS.items():
-            dry_run = f"{path.format(host=host)}?dry_run=true"
-            [consent] = [
-                choice
-                for choice in (await terminal.site.world.call("POST", dry_run))["choices"]
-                if choice["check"]
-            ]
+        for line, pattern in REQUESTS.items():
+            path = pattern.format(host=host)
+            choices = (await world.call("POST", f"{path}?dry_run=true"))["choices"]
+            assert [choice["field"] for choice in choices if choice["check"]] == ["restart_guests"]
             status, said = await terminal.run(f"{line} --yes")
             assert (status, said.partition("To go on, add: ")[2]) == (3, "--restart-guests")
+            options = " --restore everything --keep-root-password" if path.endswith("/rebuild") else ""
+            request = MAY_RESTART | ({"keep_root_password": True} if options else {})
+            await assert_one_plan(terminal, f"{line} --restart-guests{options}", path, request)
+        for line, path, request in (
+            ("host update pve3 --restart-guests", f"{host}/update", MAY_RESTART),
+            ("host apply-profile pve3", f"{host}/apply-profile", {}),
+            ("host remove pve3 --cluster keep", f"{host}/removal-check", {"keep": True}),
+        ):
+            await assert_one_plan(terminal, line, path, request)
 
-            plan = await terminal.site.world.call("POST", dry_run, {consent["field"]: True})
-            of_script = await terminal.read(f"{line} --restart-guests --dry-run")
-            for field in ("changes", "losses", "effect", "question", "as_shown"):
-                assert of_script[field] == plan[field]
-            if path.endswith(("/rebuild", "/maintenance")):  # One has more questions, and one has none.
-                continue
-            answers = Answer(consent["question"].splitlines()[-1]), Answer(plan["question"], "n")
-            status, said = await terminal.converse(line, *answers)
-            assert status == 130
-            assert "CT 111 (wiki)" in said.partition(answers[0].question)[2]
+        [consent] = (await world.call("POST", f"{host}/restart?dry_run=true"))["choices"][:1]
+        answers = Answer(consent["question"].splitlines()[-1]), Answer("Reboot pve3?", "n")
+        status, said = await terminal.converse("host restart pve3", *answers)
+        assert status == 130
+        assert "CT 111 (wiki)" in said.partition(answers[0].question)[2]
         assert await kinds(terminal) == []
 
 

@@ -12,10 +12,10 @@ from support.daemon.command import provd
 
 ACTIONS = {
     "cancel": r"\[Cancel…\]|\[Watch or cancel .*\]|provd operation cancel \d+",
-    "repair": r"\[(Bring the old system back|(Return|Start) the guests|Finish th.* steps?|Mark as ready)\]"
-    r" leftovers|provd host repair pve3",
-    "retry": r"\[Finish the setup\] retry-form|provd host retry pve3",
-    "mark_ready": r"\[Mark (it )?as ready.*\]|provd host repair pve3 --mark-ready",
+    "repair": r"\[(Bring the old system back|(Return|Start) the guests|Finish th.* steps?|Mark as ready)…\]"
+    r"( leftovers)?|provd host repair pve3",
+    "retry": r"\[Finish the setup…\]( leftovers)?|provd host retry pve3",
+    "mark_ready": r"\[Mark (it )?as ready[^…]*\]|provd host repair pve3 --mark-ready",
     "dismiss": r"\[Dismiss\] leftovers \w+|provd host unfinished pve3 --dismiss \w+",
     "type_commands": r"(rm|mv|systemctl|ha-manager|pvesr|qm start|pct start) .*",
     "lower_votes": r"pvecm expected \d",

@@ -60,27 +60,27 @@ def let_die(page: Page) -> None:
 def rescue(page: Page) -> None:
     page.locator("#open-rescue").click()
     page.get_by_role("dialog").get_by_label("is off, and stays off").check()
-    page.locator("#rescue-go").click()
+    page.locator("#plan-go").click()
     finish(page)
 
 
 def bring_back(page: Page) -> None:
     offer(page, "Bring pve3 back").click()
     page.get_by_role("dialog").get_by_label("is off, and stays off").check()
-    _erase(page, "#replace-go")
+    _erase(page)
     finish(page)
 
 
 def return_guests(page: Page) -> None:
     offer(page, "Return the guests").click()
-    page.locator("#return-go").click()
+    page.locator("#plan-go").click()
     finish(page)
 
 
 def update(page: Page) -> None:
     page.goto("/updates")
     page.get_by_role("button", name="Update the cluster…").click()
-    page.locator("#update-go").click()
+    page.locator("#plan-go").click()
     expect(offer(page, "Let pve3 die")).to_be_hidden()
     expect(offer(page, "Let pve3 die")).to_be_visible()
 
@@ -88,11 +88,11 @@ def update(page: Page) -> None:
 def inspect_new_machine(page: Page) -> None:
     page.goto("/add")
     page.get_by_role("button", name="Install…").click()
-    expect(page.locator("#add-form").get_by_role("radio", checked=True)).to_have_count(1)
+    expect(page.locator("[name=disks]:checked")).to_have_count(1)
 
 
 def install_new_machine(page: Page) -> None:
-    page.locator("#add-form").get_by_role("button", name="Install").click()
+    page.locator("#plan-form").get_by_role("button", name="Install").click()
     finish(page)
 
 
@@ -103,9 +103,9 @@ def host_page(page: Page) -> str:
 
 def start_rebuild(page: Page) -> None:
     page.goto(f"{host_page(page)}#rebuild")
-    _erase(page, "#rebuild-go")
+    _erase(page)
 
 
-def _erase(page: Page, button: str) -> None:
+def _erase(page: Page) -> None:
     page.get_by_role("dialog").get_by_label("To erase, type pve3").fill("pve3")
-    page.locator(button).click()
+    page.locator("#plan-go").click()

@@ -74,9 +74,9 @@ def walk(
     look("inspection")
     boot_new_pc()
 
-    form = page.locator("#add-form")
+    form = page.locator("#plan-form")
     expect(form.get_by_label("Address", exact=True)).to_have_value(re.compile(r"[0-9.]+/[0-9]+"))
-    expect(form.get_by_role("radio", checked=True)).to_have_count(1)
+    expect(form.locator("[name=disks]:checked")).to_have_count(1)
     name = form.get_by_label("Name", exact=True).input_value()
     look("add")
     form.get_by_role("button", name="Install").click()

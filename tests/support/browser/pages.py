@@ -64,4 +64,4 @@ def open_rebuild(page: Page) -> None:
     The button of a registered host moves into the menu once it is seen as a node.
     """
     page.evaluate("location.hash = '#rebuild'")
-    expect(page.locator("#rebuild-dialog")).to_be_visible()
+    expect(page.locator("#plan-dialog")).to_be_visible()

@@ -8,10 +8,12 @@ from support.browser.homelab import open_homelab
 from support.browser.pages import choose, open_page, open_rebuild
 
 MOST_WORDS = 105
-"""Without the warnings and notes, which depend on the node."""
+"""Without the options that are not selected, and the warnings and notes, which depend on the node."""
 MEASURE = """(dialog) => {
     const warnings = [...dialog.querySelectorAll(".check[data-result=warning], .notes")]
         .filter((one) => one.checkVisibility());
+    warnings.push(...[...dialog.querySelectorAll("option:not(:checked)")]
+        .filter((one) => one.parentNode.checkVisibility()));
     const count = (element) => element.innerText.split(/\\s+/).filter(Boolean).length;
     const words = warnings.reduce((rest, one) => rest - count(one), count(dialog));
     return [words, dialog.scrollHeight > dialog.clientHeight];
@@ -46,7 +48,7 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
         page.get_by_role("button", name="Update…").click()
         is_short("Update")
         choose(page, "Maintenance…")
-        is_short("Start maintenance", guest="CT 101 (files, running)")
+        is_short("Start maintenance")
         open_page(page, "/updates")
         page.get_by_role("button", name="Update the cluster…").click()
         is_short("Update the cluster")
@@ -58,7 +60,7 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
         open_page(page, f"/hosts/{host['id']}")
         open_rebuild(page)
         for text in (
-            "may restart: CT 101 (files)",
+            "may restart",
             "xfs instead of ext4",
             "no votes to spare",
         ):

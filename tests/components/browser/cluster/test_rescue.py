@@ -1,5 +1,6 @@
 """From the alarm of a dead node to its running guests."""
 
+import json
 import time
 from functools import partial
 from operator import itemgetter
@@ -55,7 +56,7 @@ def test_the_alarm_leads_to_a_plan_that_the_owner_changes_and_confirms(tmp_path,
         screenshots.observe(page, "dead node")
         page.get_by_role("button", name="Restore on pve1… VM 102").click()
         dialog = page.get_by_role("dialog")
-        go = page.locator("#rescue-go")
+        go = page.locator("#plan-go")
         expect(go).to_have_text("Rescue 1 guest")
         expect(go).to_be_disabled()
         expect(dialog.get_by_label("102 (photos)")).to_be_checked()
@@ -71,7 +72,7 @@ def test_the_alarm_leads_to_a_plan_that_the_owner_changes_and_confirms(tmp_path,
 
         dialog.get_by_label("104 (wiki)").uncheck()
         page.locator("#rescue-choices-102 summary").click()
-        dialog.get_by_label("Backup for 102").select_option(OLD)
+        dialog.get_by_label("Backup for 102").select_option(json.dumps(OLD))
         word.check()
         dialog.get_by_label("Lower the expected votes").check()
         expect(go).to_be_enabled()
@@ -137,10 +138,10 @@ def test_the_page_keeps_and_later_deletes_the_old_data_of_a_guest_that_ha_has_st
         )
         screenshots.observe(page, "old data at risk")
         page.locator("#open-rescue").click()
-        go = page.locator("#rescue-go")
-        page.locator("#rescue-discard").check()
+        go = page.locator("#plan-go")
+        page.locator("#plan-discard_old_data").check()
         expect(go).to_have_text("Discard the old data")
-        page.locator("#rescue-discard").uncheck()
+        page.locator("#plan-discard_old_data").uncheck()
         expect(go).to_have_text("Keep the old data")
         screenshots.observe(page, "keep old data")
         go.click()
@@ -157,7 +158,7 @@ def test_the_page_keeps_and_later_deletes_the_old_data_of_a_guest_that_ha_has_st
         screenshots.observe(page, "delete old data")
         lab.world.judge.data.accept_loss(100)
         page.get_by_role("button", name="Delete the old one").click()
-        expect(page.locator("#return-verdict")).to_have_text("Nothing is left to do.")
+        expect(page.locator("#plan-verdict")).to_have_text("Nothing is left to do.")
         assert [volume.volid for volume in contents.owned_by(lab.world.cluster.read(), "pve3", 100)] == [disk]
 
 
@@ -182,7 +183,7 @@ def test_the_owner_chooses_between_copies_whose_order_is_in_doubt(tmp_path, visi
         row = page.locator("#rescue-row-102")
         expect(row).to_contain_text("cannot tell whether its backup or its replica is newer")
         screenshots.observe(page, "a source in doubt")
-        row.get_by_label("Backup for 102").select_option(NEW)
+        row.get_by_label("Backup for 102").select_option(json.dumps(NEW))
         expect(row).to_contain_text("from a backup")
         row.get_by_label("Use the replica of 102").check()
         expect(row).to_contain_text("from a replica, 2 h old")

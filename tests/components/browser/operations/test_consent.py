@@ -30,13 +30,14 @@ def test_replication_blocks_until_the_operator_accepts_it(tmp_path, visit):
 
         open_page(page, f"/hosts/{host['id']}")
         open_rebuild(page)
-        expect(page.locator("#verdict")).to_have_attribute("data-verdict", "blocked")
+        expect(page.locator("#plan-verdict")).to_have_attribute("data-verdict", "blocked")
         page.get_by_label("go through a backup: VM 101").check()
-        expect(page.get_by_label("Storage for their backups", exact=True)).to_have_value("attic")
+        expect(page.get_by_label("Storage for their backups", exact=True)).to_have_value('"attic"')
         page.get_by_label("Storage for their backups", exact=True).select_option("cellar")
-        expect(page.locator("#rebuild-form")).to_contain_text("scsi0 of 101 to cellar")
+        expect(page.locator("#plan-form")).to_contain_text("scsi0 of 101 to cellar")
         consent.check()
-        expect(page.locator("#rebuild-force")).to_have_count(0)
+        expect(page.locator("#plan-go")).to_be_enabled()
+        expect(page.locator("#plan-override")).to_have_count(0)
         expect(consent).to_be_checked()
         with lab.world.cluster.edit() as state:
             state.guests.pop()
@@ -46,10 +47,10 @@ def test_replication_blocks_until_the_operator_accepts_it(tmp_path, visit):
         page.locator(f"#renew-{host['id']}").check()
         page.locator("#renew-form [type=submit]").click()
         expect(consent).to_be_visible()
-        expect(page.locator("#confirm-form")).to_have_count(0)
+        expect(page.locator("#plan-go")).to_be_disabled()
         consent.check()
-        page.locator("#confirm-word").fill("renew")
-        page.locator("#confirm-form [type=submit]").click()
+        page.get_by_label("To erase, type").fill("renew")
+        page.locator("#plan-go").click()
         expect(page.locator("#renewal")).to_be_visible()
         assert lab.call("GET", "/api/cluster/renewal")["renewal"]["accept_untested"] == ["replication"]
 

@@ -29,7 +29,7 @@ def test_the_selected_disk_is_erased_and_the_next_dialog_sends_it(lab, page):
     page.get_by_role("dialog").get_by_label("cannot read the system of nuc1").check()
     page.get_by_role("dialog").get_by_label("To erase, type nuc1").fill("nuc1")
     with page.expect_request("**/rebuild") as sent:
-        page.locator("#rebuild-go").click()
+        page.locator("#plan-go").click()
     assert sent.value.post_data_json["disks"] == ["S6B0NX1"]
     page.wait_for_url("**/ops/*")
 

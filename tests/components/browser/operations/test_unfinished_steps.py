@@ -24,6 +24,8 @@ def test_a_failed_step_is_repeated_and_dismissed(lab, page, screenshots):
     expect(page.locator("#steps [data-outcome=failed]")).to_contain_text("no-such-package")
     screenshots.observe(page, "operation-leftovers")
     page.get_by_role("button", name="Apply the profile").click()
+    expect(page.locator("#plan-changes")).to_contain_text("no-such-package")
+    page.locator("#plan-go").click()
     expect(page.locator("#outcome")).to_contain_text("failed")
 
     open_page(page, f"/hosts/{host['id']}")
@@ -32,6 +34,6 @@ def test_a_failed_step_is_repeated_and_dismissed(lab, page, screenshots):
     page.locator("#leftovers").get_by_role("button", name="Dismiss").click()
     expect(page.locator("#leftovers")).to_have_count(0)
     page.locator("#open-rebuild").click()
-    page.locator("#planned-steps summary").click()
-    expect(page.locator("#planned-steps")).to_contain_text("Remove its old entry")
+    page.locator("#plan-steps summary").click()
+    expect(page.locator("#plan-steps")).to_contain_text("Remove its old entry")
     assert machine.wipes() == 1

@@ -23,9 +23,8 @@ def test_nothing_is_erased_if_no_disk_is_selected(
     choose(page, "Erase disks…")
     dialog = page.get_by_role("dialog")
     dialog.get_by_label("Samsung SSD 980 PRO").uncheck()
-    dialog.get_by_label("To erase, type nuc1").fill("nuc1")
-    dialog.get_by_role("button", name="Erase disks").click()
-    expect(dialog.get_by_role("alert")).to_contain_text("select at least one disk")
+    expect(dialog.get_by_role("status")).to_contain_text("select at least one disk")
+    expect(dialog.get_by_role("button", name="Erase disks")).to_be_disabled()
     assert lab.call("GET", f"/api/hosts/{host['id']}")["operation_id"] is None
 
 
@@ -54,7 +53,7 @@ def test_disks_are_selected_and_erased(lab: Homelab, page: Page) -> None:
     choose(page, "Erase disks…")
     dialog = page.get_by_role("dialog")
     expect(dialog).to_contain_text("nuc1 can be erased")
-    expect(dialog.locator("#wipe-steps")).to_contain_text("Verify machine and disks")
+    expect(dialog.locator("#plan-steps")).to_contain_text("Verify machine and disks")
     dialog.get_by_label("To erase, type nuc1").fill("nuc1")
     dialog.get_by_role("button", name="Erase disks").click()
     page.wait_for_url("**/ops/*")

@@ -30,10 +30,10 @@ def test_the_sheet_comes_first_and_the_password_follows_the_fingerprint(
         open_page(page, f"/hosts/{host['id']}")
         page.get_by_role("button", name="Replace…").click()
         dialog = page.get_by_role("dialog")
-        dialog.get_by_label("USB stick: you install it").check()
+        dialog.get_by_role("button", name="USB stick: you install it").click()
         expect(dialog.locator("#sheet-disks")).to_contain_text(machine.hardware.disks[0].serial)
         expect(dialog.get_by_label("is off, and stays off")).to_be_visible()
-        expect(dialog.locator("#replace-go")).to_be_hidden()
+        expect(dialog.locator("#plan-go")).to_be_hidden()
         screenshots.observe(page, "onto sheet")
 
         machine.replace_disk("nvme0n1", serial="NEWDISK1")
@@ -56,19 +56,20 @@ def test_the_sheet_comes_first_and_the_password_follows_the_fingerprint(
         page.get_by_label("Address of the installed system").fill(manual_install["address"])
         page.keyboard.press("Enter")
         log_in(page, manual_install["password"])
-        expect(page.locator("#join-result")).to_contain_text("pve4")
-        page.get_by_text("Give it another name or address").click()
+        expect(page.locator("#plan-effect")).to_contain_text("pve4")
+        page.get_by_text("Options", exact=True).click()
         for label, value, field, words in (
             ("Name", "localhost", "hostname", "calls itself localhost"),
-            ("Gateway", "127.77.1.254", "cidr", "This is missing."),
+            ("Address", "", "address.cidr", "This is missing."),
         ):
             entry = page.get_by_label(label, exact=True)
+            before = entry.input_value()
             entry.fill(value)
             entry.blur()
-            expect(page.locator(f"#join-{field}-problem")).to_contain_text(words)
-            entry.fill("")
+            expect(page.locator(f"[id='plan-{field}-problem']")).to_contain_text(words)
+            entry.fill(before)
             entry.blur()
-            expect(page.locator("#join-go")).to_be_enabled()
+            expect(page.locator("#plan-go")).to_be_enabled()
         screenshots.observe(page, "onto join")
         page.get_by_role("button", name="Add to cluster").click()
         page.wait_for_url("**/ops/2")

@@ -1,5 +1,6 @@
 """Replacing a dead node from its page."""
 
+import json
 import time
 
 from playwright.sync_api import expect
@@ -42,11 +43,11 @@ def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screens
         page.get_by_role("button", name="Replace…").click()
         dialog = page.get_by_role("dialog")
         go = dialog.get_by_role("button", name="Erase and replace")
-        dialog.get_by_label("Machine", exact=True).select_option(new.mac)
+        dialog.get_by_label("Machine", exact=True).select_option(json.dumps(new.mac))
         expect(dialog.get_by_label("enp2s0")).to_have_value(new.mac)
         expect(dialog.get_by_label("Restore VM 102 (photos) from this backup")).to_be_checked()
         dialog.get_by_label("is off, and stays off").check()
-        expect(dialog.get_by_role("status")).to_contain_text("(quorum)")
+        expect(dialog.get_by_role("status")).to_contain_text("To go on, tick “Lower the expected votes")
         expect(go).to_be_disabled()
         screenshots.observe(page, "replace")
         dialog.get_by_label("Lower the expected votes").check()
@@ -77,24 +78,24 @@ def test_each_opening_takes_the_tick_from_the_present_answer(tmp_path, visit):
         for is_confirmed in (True, False, True):
             body["old_system_is_off"] = is_confirmed
             page.get_by_role("button", name="Replace…").click()
-            expect(page.locator("#replace-verdict")).not_to_have_text("Checking…")
-            expect(page.locator("#replace-off")).to_be_checked(checked=is_confirmed)
+            expect(page.locator("#plan-verdict")).not_to_have_text("Checking…")
+            expect(page.locator("#plan-old_system_is_off")).to_be_checked(checked=is_confirmed)
             page.get_by_role("dialog").get_by_role("button", name="Back").click()
 
         def as_after_a_rescue(route):
             response = route.fetch(post_data={"old_system_is_off": True})
-            box = 'id="replace-off-kept" data-rescue="1"'
-            route.fulfill(response=response, body=response.text().replace('id="replace-off"', box))
+            box = 'id="plan-old_system_is_off"'
+            route.fulfill(response=response, body=response.text().replace(box, f"{box} data-proposed"))
 
         page.unroute_all()
         page.route("**/replace?dry_run=true", as_after_a_rescue, times=1)
         page.get_by_role("button", name="Replace…").click()
-        expect(page.locator("#replace-off-kept")).to_be_checked()
-        page.locator("#replace-again").click()
-        expect(page.locator("#replace-off")).not_to_be_checked()
+        expect(page.locator("#plan-old_system_is_off")).to_be_checked()
+        page.locator("#plan-again").click()
+        expect(page.locator("#plan-old_system_is_off")).not_to_be_checked()
 
 
-def test_a_guest_follows_the_recommendation_until_the_owner_decides_about_it(tmp_path, visit):
+def test_the_guests_follow_the_recommendation_until_the_owner_chooses_among_them(tmp_path, visit):
     def keep_backups_of(*vmids):
         with lab.world.cluster.edit() as state:
             backups = {BACKUP.replace("102", str(vmid)): time.time() for vmid in vmids}
@@ -120,17 +121,19 @@ def test_a_guest_follows_the_recommendation_until_the_owner_decides_about_it(tmp
         page = visit(lab, motion="reduce")
         open_page(page, f"/hosts/{host['id']}")
         page.get_by_role("button", name="Replace…").click()
-        page.locator("#replace-guest-101").uncheck()
         expect(page.locator("#replace-guests .note:has-text('103')")).to_have_count(1)
         expect(page.locator("[data-leaves='103']")).to_contain_text("VM 103 (guest103): Lost.")
-        expect(page.locator("#replace-verdict")).not_to_have_text("Checking…")
+        expect(page.locator("#plan-verdict")).not_to_have_text("Checking…")
 
         keep_backups_of()
-        page.locator("#replace-again").click()
+        page.locator("#plan-again").click()
         expect(page.locator("[name=restore_guests]:checked")).to_have_count(0)
 
         keep_backups_of(101, 102, 103)
-        page.locator("#replace-again").click()
-        expect(page.locator("#replace-guest-103")).to_be_checked()
-        expect(page.locator("#replace-guest-102")).to_be_checked()
-        expect(page.locator("#replace-guest-101")).not_to_be_checked()
+        page.locator("#plan-again").click()
+        expect(page.locator("[name=restore_guests]:checked")).to_have_count(3)
+        page.locator("#plan-restore_guests-101").uncheck()
+        page.locator("#plan-again").click()
+        expect(page.locator("#plan-verdict")).not_to_have_text("Checking…")
+        expect(page.locator("[name=restore_guests]:checked")).to_have_count(2)
+        expect(page.locator("#plan-restore_guests-101")).not_to_be_checked()

@@ -134,7 +134,7 @@ async def test_what_needs_the_live_system_is_refused_until_the_mode_is_auto(part
     attempts = [
         wipe,
         lambda: plan(parts, host, test_minutes=1),
-        lambda: provisioning.cluster_creator.check(new_cluster),
+        lambda: provisioning.cluster_creator.check(new_cluster, new_cluster.for_each_host),
         lambda: provisioning.decommission_starter.check(parts.app_state.host(host.id), None, wipe=True),
         lambda: provisioning.machine_adder.inspect(host.id, "a test"),
     ]

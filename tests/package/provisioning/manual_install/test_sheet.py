@@ -8,7 +8,7 @@ import trio
 from package.host_os.config_backup.saved_node import cluster_node as cluster_node
 from package.provisioning.manual_install.sheet_files import ADDRESS, FILES
 from package.provisioning.preflight.rebuild_facts import GOOD, with_facts
-from package.web.page_lab import EVIL, get
+from package.web.page_lab import EVIL, dialog, get
 from provd.cli.provisioning.manual_install import print_sheet
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.storage.tar import Entry
@@ -44,7 +44,7 @@ async def test_the_saved_settings_give_the_sheets_of_the_node_and_of_a_new_one(c
     said = capsys.readouterr().out
     for text in ("WX1", *values.values(), *console_commands("20", lacp=True), "pve1 --onto 10.0.20.3"):
         assert text in said
-    page = await (await get(cluster_node.parts, PATH, **{"X-Fragment": "part"})).get_data(as_text=True)
+    page = await dialog(cluster_node.parts, "/api/hosts/1/replace?dry_run=true", way="stick")
     assert "&lt;evil" in page
     assert "<evil" not in page
 

@@ -49,6 +49,9 @@ async def test_each_link_of_the_dashboard_leads_to_its_section(parts):
         sections |= set(re.findall(r"{% block manual %}/([^{]+)", text))
         for arguments in re.findall(r"\bmanual\((.*?)\)", text):
             sections |= set(re.findall(r'(?:^|else )"([\w#-]+)"', arguments))
+    for module in (PACKAGE / "web").rglob("*.py"):
+        for value in re.findall(r"\bmanual=([^,)]+)", module.read_text()):
+            sections |= set(re.findall(r'(?:^|else )"([\w#-]+)"', value))
     assert {
         "updates",
         "updates#maintenance",

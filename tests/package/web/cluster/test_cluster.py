@@ -219,7 +219,7 @@ async def test_without_a_cluster(tmp_path: Path) -> None:
         parts.monitoring.cluster_monitor.last = ClusterReport(at=now(), survey=None, failure="", checks=())
         html = await lab.page()
     assert "Create a cluster" in html
-    assert re.findall(r'<form id="(.*?)"', html) == ["find-form", "connect-form"]
+    assert re.findall(r'<form id="(.*?)"', html) == ["find-form", "connect-form", "plan-form"]
 
 
 async def renew(parts: Parts) -> Operation:

@@ -14,7 +14,7 @@ import trio
 from click.testing import CliRunner
 from werkzeug.http import parse_options_header
 
-from package.web.page_lab import Page, app_of, get, host_in, html, register
+from package.web.page_lab import Page, app_of, dialog, get, host_in, html, register
 from provd.cli.client import Client
 from provd.cli.host_os.saved_files import files
 from provd.domain.errors import ContentDamaged
@@ -152,7 +152,7 @@ async def test_other_copies_and_places_are_named(parts, host, command):
     assert others == {"/opt/app": ["archive-1", "snapshot-3"], "/opt/app/config.yml": ["archive-1"]}
     assert "has 3 files there" in (await command("/opt/app", "--download")).output
     assert (await view(parts, status=404, path=" *.yml "))["detail"].endswith(": /opt/app/config.yml")
-    assert "stay until you delete them" in Page(await html(parts, "/hosts/1")).text
+    assert "stay until you delete them" in await dialog(parts, "/api/hosts/1/removal-check", {"keep": True})
 
 
 @pytest.mark.parametrize(

@@ -37,7 +37,7 @@ async def test_a_host_whose_old_system_is_back_has_one_button_that_marks_it(part
     await parts.store.write(lambda db: way_back.put(db, host.id, record))
     monkeypatch.setattr(unfinished_steps, "why_no_repair", lambda *_: refusal)
     page = Page(await html(parts, "/hosts/1"))
-    assert page.texts.count(("button", "Mark as ready")) == 1
+    assert [text.rstrip("…") for tag, text in page.texts if tag == "button"].count("Mark as ready") == 1
     assert ("mark-ready" in page.all("id")) == bool(refusal)
 
 

@@ -15,6 +15,7 @@ from package.web.page_lab import (
     EVIL,
     Page,
     active,
+    dialog,
     end,
     get,
     host_in,
@@ -205,8 +206,10 @@ async def test_a_failed_join_can_be_retried(parts: Parts) -> None:
     await fail(parts, Reason("the cluster said no"), key=True)
     assert shown(parts)["retry"] == "rejoin"
     page = Page(await html(parts, "/ops/1"))
-    assert "retry-form" in page.all("id")
-    assert "retry-password" in page.all("id")
+    assert page.texts.count(("button", "Finish the setup…")) == 1
+    assert "plan-cluster_password" in Page(await dialog(parts, page.by_id("open-repair")["data-plan"])).all(
+        "id"
+    )
 
     def begin_anew(change: Change) -> Operation:
         return operations.open_(change.db, host, Kind.REJOIN, "a test", change.at)
@@ -215,7 +218,7 @@ async def test_a_failed_join_can_be_retried(parts: Parts) -> None:
     told = shown(parts)
     assert told["retry"] is None
     assert told["newer"] == again.id
-    assert "retry-form" not in Page(await html(parts, "/ops/1")).all("id")
+    assert "open-repair" not in Page(await html(parts, "/ops/1")).all("id")
 
 
 async def test_after_the_key_has_expired_only_a_rebuild_is_possible(parts: Parts) -> None:
@@ -563,4 +566,4 @@ async def test_a_pinned_snapshot_can_be_downloaded_and_is_named_before_a_rebuild
     assert (
         SystemFiles(unpack(await (await get(parts, "/api/operations/1/old-settings")).get_data())) == system
     )
-    assert "pinned" in Page(await html(parts, "/hosts/1")).all("id")
+    assert "pinned" in Page(await dialog(parts, "/api/hosts/1/rebuild?dry_run=true")).all("id")

@@ -61,7 +61,7 @@ async def test_one_node_is_not_called_a_cluster(parts):
     text = (await look(parts)).text
     assert "pve1 is up to date." in text
     assert "Update pve1…" in text
-    assert "its guests are off while it reboots" in text
+    assert "Reboot pve1…" in text
 
 
 async def test_shows_what_each_node_needs(parts):

@@ -46,6 +46,16 @@ def can_confirm(key: str) -> bool:
     return not key.startswith("/")
 
 
+def pool_disks(facts: RebuildFacts) -> list[str]:
+    """Return the blank disks of new pools that the owner confirms with this plan."""
+    plans = (new_pools(facts) or {}).values() if _is_new(facts) else ()
+    return [key for plan in plans for key in plan.to_confirm if can_confirm(key)]
+
+
+def _is_new(facts: RebuildFacts) -> bool:
+    return facts.choices.chooses_system or facts.is_first_installation
+
+
 def pools(facts: RebuildFacts) -> Check | None:
     """Warn of each pool that the installation will leave as an unfinished step."""
     sentences = [*_missing_places(facts), *_uncreated_pools(facts)]
@@ -90,7 +100,7 @@ def _uncreated_pools(facts: RebuildFacts) -> Iterator[str]:
             yield f"The disks for the storage {storage.id} do not all have a serial number. {later}"
             continue
         else:
-            is_open = bool(plan.to_confirm) and not facts.choices.chooses_system
+            is_open = bool(plan.to_confirm) and not _is_new(facts)
         if is_open:
             yield f"Nobody has confirmed the disks for the pool of the storage {storage.id}. {later}"
 
