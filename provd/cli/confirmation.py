@@ -63,6 +63,7 @@ class Draft[Plan: views.OperationPlanView]:
     """A request that has not started yet, and its plan."""
 
     anyway = "To start it anyway, use --force."
+    method = "POST"
     needs_yes = True
     """False: a script can start it without `--yes`, but then confirms no disks for a pool."""
 
@@ -85,7 +86,9 @@ class Draft[Plan: views.OperationPlanView]:
         return self._plan
 
     def dry_run(self) -> Plan:
-        plan: Plan = self.client.post(self.path, self.request, dry_run="true", returns=self._returns)
+        plan: Plan = self.client.request(
+            self.method, self.path, self.request, dry_run="true", returns=self._returns
+        )
         return plan
 
     def answer(self, **fields: object) -> None:
@@ -143,7 +146,8 @@ class Draft[Plan: views.OperationPlanView]:
         plan = self.plan
         if not self.is_blocked:
             print_findings(plan, self.flags.verbose)
-            print_summary({**plan["changes"], **plan["losses"], **more})
+            if sections := {**plan["changes"], **plan["losses"], **more}:
+                print_summary(sections)
             return
         way_on = to_go_on(missing_options(plan, self.request), map(check_words, plan["still_blocked"]))
         if not way_on and plan["overridable"] and self.flags.force is not None:
@@ -172,7 +176,7 @@ class Draft[Plan: views.OperationPlanView]:
         """Start the plan as it was shown. Raises `Outdated` if its losses have grown since."""
         override = self.plan["override"] if self.flags.force else {}
         request = {**self.request, **self.plan["as_shown"], **override}
-        return self.client.post(self.path, request, returns=started)
+        return self.client.request(self.method, self.path, request, returns=started)
 
 
 def with_text(plan: views.OperationPlanView) -> Json:

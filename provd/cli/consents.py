@@ -18,6 +18,11 @@ all_nodes_option = click.option(
 lower_votes_option = click.option(
     "--lower-expected-votes", is_flag=True, help="Give quorum back to the other one of two nodes."
 )
+subscription_option = click.option(
+    "--subscription/--no-subscription",
+    default=None,
+    help="Whether the new cluster keeps the enterprise repository. Default: ask; with --yes, no.",
+)
 
 
 def open_choices(plan: views.OperationPlanView, request: Json) -> list[views.PlanChoiceView]:

@@ -43,9 +43,15 @@ class Sequencer:
     def registry(self) -> Registry:
         return self.services[Registry]
 
-    def plan(self, kind: Kind, host: Host, options: OperationOptions) -> list[StepRow]:
-        """Return the steps that an operation of this kind would have if it started now."""
+    def plan(
+        self, kind: Kind, host: Host, options: OperationOptions, *, joins: bool = False
+    ) -> list[StepRow]:
+        """Return the steps that an operation of this kind would have if it started now.
+
+        `joins`: the host gets a cluster or a connection that only its start saves.
+        """
         situation = self.services.store.read(lambda db: self._situation(db, host, options))
+        situation = evolve(situation, joins=situation.joins or joins)
         return [row for row in self.registry.kinds[kind].plan(situation) if row.planned]
 
     def rows(self, operation: Operation) -> list[StepRow]:

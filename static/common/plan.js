@@ -10,8 +10,10 @@
 //   data-shown      the fields that the start adds
 // On its controls:
 //   data-proposed   provd has chosen the value, and chooses again in the next check
+//   data-implied    provd takes this consent from earlier, and decides again at the start whether that counts
 //   data-within     a change of that field leaves this one to provd
 // On its buttons:
+//   data-request    what it sends instead of the form
 //   data-calls      the method and URL of a request, after which the plan is made again
 
 import { Problem, call } from "./api.js";
@@ -27,7 +29,7 @@ let checks = 0;
 let timer = 0;
 
 const keyOf = ({ name }) => name.split(".")[0];
-const isTyped = (field) => field.matches("input:not([type=checkbox], [type=hidden])");
+const isTyped = (field) => field.matches("input:not([type=checkbox], [type=hidden], [hidden])");
 
 // The value of a control, or null for none. A named fieldset is an entry of a list.
 function valueOf(field, skipped) {
@@ -64,10 +66,15 @@ function withhold(form, words) {
 }
 
 // A new plan sets each control, except for folds, confirmations, passwords, and the text that is being typed.
-const isReaders = (name, element) => name === "open" || (["value", "checked"].includes(name) && element.matches("input")
-  && (!element.name || element.type === "password" || (element === document.activeElement && isTyped(element))));
+function show(form, html) {
+  const focused = document.activeElement;
+  const typing = isTyped(focused) && !("proposed" in focused.dataset) && focused;
+  merge(form, html, (name, element) => name === "open"
+    || (["value", "checked"].includes(name) && element.matches("input") && (!element.name || element.type === "password" || element === typing)));
+}
 
 async function check(form) {
+  if (!form.isConnected) return;
   const mine = withhold(form, "Checking…");
   // Only the last check counts, in whatever order they end.
   const isCurrent = () => mine === checks && form.isConnected;
@@ -75,7 +82,7 @@ async function check(form) {
     const html = await call("POST", form.dataset.plan, requestOf(form, "[data-proposed]"), { "X-Fragment": form.dataset.way || "plan" });
     if (!isCurrent()) return;
     showAtField(form);
-    merge(form, html, isReaders);
+    show(form, html);
     if (document.activeElement === dialog) byId("plan-title").focus();
   } catch (problem) {
     if (!(problem instanceof Problem)) throw problem;
@@ -143,7 +150,7 @@ wireForm("plan-form", async (_, button) => {
   const form = byId("plan-form");
   const { start, shown } = form.dataset;
   if (!start) return;
-  const request = button?.dataset.request ? JSON.parse(button.dataset.request) : { ...fieldsOf(form), ...JSON.parse(shown) };
+  const request = button?.dataset.request ? JSON.parse(button.dataset.request) : { ...fieldsOf(form, "[data-implied]"), ...JSON.parse(shown) };
   let result;
   try {
     result = await call(...start.split(" "), request);
@@ -154,6 +161,7 @@ wireForm("plan-form", async (_, button) => {
   }
   if (!result || result.id) return location.assign(result ? `/ops/${result.id}` : "/");
   dialog.close();
+  document.dispatchEvent(new CustomEvent("started", { detail: result }));
   await refresh();
   if (result.message) say(result.message);
 });
@@ -161,11 +169,14 @@ wireForm("plan-form", async (_, button) => {
 // No answer outlasts the dialog.
 dialog.addEventListener("close", () => dialog.open || dialog.replaceChildren());
 
-function beginInPage() {
+function beginInPage(isAgain) {
   const template = document.querySelector("#plan-here > template");
   if (!template) return;
+  if (isAgain) say("The host or its type has changed, so the form has begun anew. Check each choice.", true);
   template.replaceWith(template.content);
   check(byId("plan-form"));
 }
 beginInPage();
-byId("main").addEventListener("refreshed", beginInPage);
+let hadPlan = false;
+byId("main").addEventListener("refreshing", () => { hadPlan = Boolean(byId("plan-here")); });
+byId("main").addEventListener("refreshed", () => beginInPage(hadPlan));

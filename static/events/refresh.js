@@ -37,8 +37,9 @@ function catchUp() {
 }
 
 function isBusy(element) {
-  if (!element.matches("form[aria-busy=true]")) return false;
-  if (main.contains(element)) sent.observe(element, { attributeFilter: ["aria-busy"] });
+  const form = element.matches("[data-keep]") ? element.querySelector("form") : element;
+  if (!form?.matches("form[aria-busy=true]")) return false;
+  if (main.contains(form)) sent.observe(form, { attributeFilter: ["aria-busy"] });
   return true;
 }
 

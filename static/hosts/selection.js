@@ -40,6 +40,9 @@ export function wireSelection() {
     showSelection();
     byId("pick-all").focus();
   });
+  document.addEventListener("started", ({ detail }) => {
+    for (const { host_id: id } of detail.operations ?? []) chosen.delete(id);
+  });
   follow(({ event, host_id: id }) => event === "host.removed" && chosen.delete(id));
   // A browser that goes back restores ticked boxes.
   for (const pick of picks()) if (pick.checked) setChosen(pick, true);

@@ -18,7 +18,7 @@ from provd.baremetal.pxe.boot_servers import read_loaders
 from provd.baremetal.pxe.ipxe.loaders import Loaders
 from provd.config.provisioning import Config
 from provd.domain.baremetal.architectures import Architecture
-from provd.domain.checks import Check
+from provd.domain.checks import Check, Result
 from provd.domain.errors import Conflict, Refused
 from provd.system import clock
 
@@ -48,8 +48,14 @@ class DoctorReport:
     checks: Sequence[Check]
 
     def including(self, checks: Iterable[Check]) -> DoctorReport:
-        """Return this report with current checks of the readiness list, under the doctor's names."""
-        return DoctorReport(self.at, [*with_doctor_names(checks), *self.checks])
+        """Return this report with current checks of the readiness list, under the doctor's names.
+
+        One that is OK is left out if a probe of that name has found something, or could not look.
+        """
+        doubted = {check.name for check in self.checks if check.result is not Result.OK}
+        named = with_doctor_names(checks)
+        shown = (check for check in named if check.result is not Result.OK or check.name not in doubted)
+        return DoctorReport(self.at, [*shown, *self.checks])
 
 
 class Doctor:

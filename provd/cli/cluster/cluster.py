@@ -6,8 +6,8 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client, Json
-from provd.cli.cluster.subscription import subscription_option
 from provd.cli.confirmation import Draft, Flags, plan_options
+from provd.cli.consents import subscription_option
 from provd.cli.errors import Blocked
 from provd.cli.operations import finish_all
 from provd.cli.output import (

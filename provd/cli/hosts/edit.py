@@ -15,6 +15,11 @@ boot_mode_option = click.option(
     type=click.Choice([choice.value for choice in BootChoice]),
     help="With original, it boots Proxmox's unchanged installer, and needs --disk with a serial number.",
 )
+cluster_option = click.option(
+    "--cluster",
+    type=click.Choice(["join", "none"]),
+    help="With none, it stays standalone and gets no vote. Default: it joins your cluster.",
+)
 
 
 @click.command()
@@ -35,6 +40,7 @@ boot_mode_option = click.option(
     help="Install on this disk. Repeat it for each disk of a RAID. default: those of its type.",
 )
 @boot_mode_option
+@cluster_option
 @output_option
 @click.pass_obj
 def edit(
@@ -50,13 +56,16 @@ def edit(
     dns: str | None,
     disks: tuple[str, ...],
     boot_mode: str | None,
+    cluster: str | None,
     output: str,
 ) -> None:
-    """Change the name, type, address, disks or boot mode of a host.
+    """Change the name, type, address, disks, boot mode or cluster of a host.
 
     Nothing changes on the machine until its next installation.
     """
-    body = _given(hostname=name, mac=mac, server_type=server_type, serial=serial, boot_mode=boot_mode)
+    body = _given(
+        hostname=name, mac=mac, server_type=server_type, serial=serial, boot_mode=boot_mode, cluster=cluster
+    )
     if disks:
         body["disks"] = [] if disks == ("default",) else list(disks)
     if cidr is not None and cidr.lower() == "dhcp":

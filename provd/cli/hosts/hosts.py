@@ -8,7 +8,7 @@ lazy import yaml  # the other commands start faster without it
 from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.errors import Failed
-from provd.cli.hosts.edit import boot_mode_option
+from provd.cli.hosts.edit import boot_mode_option, cluster_option
 from provd.cli.operations import cancel_operation
 from provd.cli.output import (
     age,
@@ -139,11 +139,7 @@ def described_guest(guest: views.GuestView) -> str:
     help="What rebuilds install. Default: that of its type.",
 )
 @click.option("--serial", metavar="NUMBER", help="Serial number on the machine's label, which identifies it.")
-@click.option(
-    "--cluster",
-    type=click.Choice(["join", "none"]),
-    help="With none, it stays standalone and gets no vote. Default: it joins your cluster.",
-)
+@cluster_option
 @click.option(
     "--disk",
     "disks",

@@ -8,8 +8,8 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
-from provd.cli.cluster.subscription import subscription_option
-from provd.cli.confirmation import Draft, Flags, plan_options
+from provd.cli.confirmation import Draft, Flags, plan_options, with_text
+from provd.cli.consents import subscription_option
 from provd.cli.errors import Blocked, Failed, WrongUse
 from provd.cli.operations import finish, idle_host
 from provd.cli.output import (
@@ -59,8 +59,12 @@ def inspect(
     if show:
         host_id = client.host(host)["id"]
     elif dry_run:
-        name = unregistered_mac(client, host) or idle_host(client, host)["hostname"]
-        print_dry_run(f"This reads the disks of {name} at its next PXE boot.", output)
+        if mac := unregistered_mac(client, host):
+            print_dry_run(f"This reads the disks of {mac} at its next PXE boot.", output)
+        else:
+            path = f"/api/hosts/{idle_host(client, host)['id']}/inspect"
+            flags = Flags(dry_run=True, output=output)
+            Draft(client, path, {}, flags, returns=views.OperationPlanView).run_operation(with_text)
         return
     else:
         started = start_inspection(client, host, server_type)

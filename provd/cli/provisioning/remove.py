@@ -61,7 +61,7 @@ class _Removal(Draft[views.RemovalView]):
 
     @override
     def start[Started](self, started: type[Started]) -> Started:
-        body = {"cluster_password": self.request["cluster_password"]}
+        body = {"cluster_password": self.request["cluster_password"], **self.plan["as_shown"]}
         return cast(
             "Started",
             self.client.request("DELETE", self.path.removesuffix("/removal-check"), body, **self.query),

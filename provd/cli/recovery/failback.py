@@ -6,15 +6,11 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client
-from provd.cli.confirmation import Draft, Flags, plan_options
+from provd.cli.confirmation import Draft, Flags, plan_options, with_text
 from provd.cli.errors import Failed, WrongUse
-from provd.cli.operations import finish
 from provd.cli.output import (
     confirm_plan,
     host_argument,
-    operation_options,
-    output_option,
-    print_dry_run,
     print_json,
 )
 from provd.cli.words import guest_label
@@ -77,8 +73,7 @@ def _labels(client: Client, vmids: Iterable[int]) -> dict[int, str]:
 @click.option("--use-old", multiple=True, metavar="VOLUME", help="Swap it in. Its guest restarts.")
 @click.option("--give-up", multiple=True, metavar="VOLUME", help="No longer protect it.")
 @click.option("--delete", is_flag=True, help="With --give-up, also delete it, which frees its space.")
-@operation_options
-@output_option
+@plan_options
 @click.pass_obj
 def volumes(
     client: Client,
@@ -86,10 +81,7 @@ def volumes(
     use_old: tuple[str, ...],
     give_up: tuple[str, ...],
     delete: bool,
-    dry_run: bool,
-    waits: bool,
-    yes: bool,
-    output: str,
+    flags: Flags,
 ) -> None:
     """Choose between the old and new volumes of rescued guests.
 
@@ -97,7 +89,7 @@ def volumes(
     """
     if use_old and give_up:
         raise WrongUse("Use either --use-old or --give-up")
-    if give_up and dry_run:
+    if give_up and flags.dry_run:
         raise WrongUse("--give-up starts no operation, so use it without --dry-run")
     if delete and not give_up:
         raise WrongUse("Name the volumes to delete with --give-up")
@@ -105,29 +97,21 @@ def volumes(
     path = f"/api/hosts/{found['id']}/return"
     name = found["hostname"]
     if delete:
-        _delete(client, path, give_up, yes)
+        _delete(client, path, give_up, flags.yes)
         return
     if give_up:
         click.echo("This frees no space. To delete a renamed volume, add --delete.", err=True)
         confirm_plan(
-            "provd will no longer offer the old data, and a rebuild or replication may erase it.", yes
+            "provd will no longer offer the old data, and a rebuild or replication may erase it.", flags.yes
         )
         client.post(f"{path}/give-up", {"volumes": give_up})
         click.echo("Nothing was deleted. To free the space, see `provd manual old-volumes`.", err=True)
         return
-    old = client.post(f"{path}?dry_run=true", {"use_old": use_old}, returns=views.ReturnPlanView)["volumes"]
+    draft = Draft(client, path, {"use_old": use_old}, flags, returns=views.ReturnPlanView)
+    old = draft.plan["volumes"]
     if use_old:
-        click.echo(
-            plan_lines(volume for volume in old if {volume["volume"], str(volume["vmid"])} & {*use_old}),
-            err=True,
-        )
-        plan = "The guest restarts with its old data, and keeps the other volume as an unused disk."
-        if dry_run:
-            print_dry_run(plan, output)
-            return
-        confirm_plan(plan, yes)
-        finish(client, client.post(path, {"use_old": use_old}, returns=views.OperationView), waits, output)
-    elif output == "json":
+        draft.run_operation(with_text)
+    elif flags.output == "json":
         print_json({"volumes": old})
     elif not old:
         click.echo(f"{name} keeps no old volume.", err=True)

@@ -4,16 +4,11 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client, Json
+from provd.cli.confirmation import Draft, Flags, plan_options, with_text
 from provd.cli.consents import old_system_option
 from provd.cli.errors import Failed, WrongUse
-from provd.cli.operations import finish
 from provd.cli.output import (
-    can_ask,
-    confirm_plan,
     host_argument,
-    operation_options,
-    output_option,
-    print_dry_run,
     print_json,
 )
 from provd.cli.recovery.rescue import parse_guest_values
@@ -21,7 +16,6 @@ from provd.cli.words import guest_label
 from provd.domain.recovery.forecast.words import forecast_hint
 
 _FLAGS = {"start": "--start", "replica": "--from-replica", "restore": "--restore-guest"}
-_PLANS = {"start": "This starts", "replica": "This starts the replica of", "restore": "This restores"}
 
 
 @click.command()
@@ -48,8 +42,7 @@ _PLANS = {"start": "This starts", "replica": "This starts the replica of", "rest
 @click.option("--dismiss", type=int, multiple=True, metavar="VMID", help="Take it off the list for good.")
 @click.option("--accept-missing", is_flag=True, help="Start guests whose replica or backup lacks volumes.")
 @old_system_option
-@operation_options
-@output_option
+@plan_options
 @click.pass_obj
 def guests(
     client: Client,
@@ -61,10 +54,7 @@ def guests(
     dismiss: tuple[int, ...],
     accept_missing: bool,
     old_system_is_off: bool,
-    dry_run: bool,
-    waits: bool,
-    yes: bool,
-    output: str,
+    flags: Flags,
 ) -> None:
     """Start or restore the guests of a dead or replaced node.
 
@@ -73,7 +63,7 @@ def guests(
     restore = tuple(dict.fromkeys((*restore, *backups)))
     if set(restore) & set(from_replica) or set(dismiss) & {*start, *restore, *from_replica}:
         raise WrongUse("Choose one action for each guest")
-    if dismiss and dry_run:
+    if dismiss and flags.dry_run:
         raise WrongUse("--dismiss starts no operation, so use it without --dry-run")
     found = client.host(host)
     path = f"/api/hosts/{found['id']}/guests"
@@ -87,7 +77,7 @@ def guests(
     actions = dict.fromkeys(start, "start") | dict.fromkeys(restore, "restore")
     actions |= dict.fromkeys(from_replica, "replica")
     if not actions:
-        print_tasks(listed, found["hostname"], output)
+        print_tasks(listed, found["hostname"], flags.output)
         return
     tasks = {task["vmid"]: task for task in listed["guests"]}
     if unlisted := sorted({*restore, *from_replica} - tasks.keys()):
@@ -95,8 +85,7 @@ def guests(
     for vmid, backup in backups.items():
         if backup != tasks[vmid]["backup"]:
             # The daemon finds out what it lacks, and then does not start the guest.
-            message = f"{tasks[vmid]['message']} You have chosen {backup}."
-            tasks[vmid] = tasks[vmid] | {"backup": backup, "backup_lacks": [], "message": message}
+            tasks[vmid] = tasks[vmid] | {"backup": backup, "backup_lacks": []}
     # The daemon accepts the start of an unlisted guest if that runs already.
     orders = [
         _guest_order(tasks[vmid], action, vmid in start, accept_missing)
@@ -104,26 +93,8 @@ def guests(
         else {"vmid": vmid, "action": action}
         for vmid, action in actions.items()
     ]
-    if dry_run:
-        labels = {vmid: guest_label(tasks[vmid]) if vmid in tasks else f"guest {vmid}" for vmid in actions}
-        print_dry_run(
-            "\n".join(f"{_PLANS[action]} {labels[vmid]}." for vmid, action in actions.items()), output
-        )
-        return
-    if restore or from_replica:
-        click.echo("\n".join(task_line(tasks[vmid]) for vmid in (*restore, *from_replica)), err=True)
-        confirm_plan("These guests continue from the state of their backup or replica.", yes)
-    asks = any(tasks[vmid]["needs_word"] for vmid in from_replica) and can_ask(yes)
-    if asks and not old_system_is_off:
-        old_system_is_off = click.confirm("Is the old system off, and does it stay off?", err=True)
-    finish(
-        client,
-        client.post(
-            path, {"guests": orders, "old_system_is_off": old_system_is_off}, returns=views.OperationView
-        ),
-        waits,
-        output,
-    )
+    request = {"guests": orders, "old_system_is_off": old_system_is_off or None}
+    Draft(client, path, request, flags, returns=views.OperationPlanView).run_operation(with_text)
 
 
 def _guest_order(task: views.GuestTaskView, action: str, start: bool, accept_missing: bool) -> Json:

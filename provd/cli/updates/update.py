@@ -8,15 +8,13 @@ import click
 
 from provd.cli import views
 from provd.cli.client import Client
-from provd.cli.confirmation import Draft, Flags, plan_options
-from provd.cli.operations import finish, idle_host
+from provd.cli.confirmation import Draft, Flags, plan_options, with_text
 from provd.cli.output import (
     complete_host,
     guests_option,
     host_argument,
     minute,
     output_option,
-    print_dry_run,
     print_json,
     print_table,
 )
@@ -157,11 +155,6 @@ def maintenance(client: Client, /, host: str, mode: str, flags: Flags, **request
     """
     mode, host = word_and_host(MODES, mode, host)
     path = f"/api/hosts/{client.host(host)['id']}/maintenance"
-    if mode == "on":
-        draft = Draft(client, path, request, flags, returns=views.MemberCheckView)
-        draft.run_operation(as_json=lambda plan: {**plan, "plan": plan["effect"]})
-    elif flags.dry_run:
-        name = idle_host(client, host)["hostname"]
-        print_dry_run(f"This verifies {name}, and brings its guests back.", flags.output)
-    else:
-        finish(client, client.request("DELETE", path, returns=views.OperationView), flags.waits, flags.output)
+    draft = Draft(client, path, request if mode == "on" else {}, flags, returns=views.OperationPlanView)
+    draft.method = "POST" if mode == "on" else "DELETE"
+    draft.run_operation(with_text)

@@ -177,14 +177,12 @@ class ClusterConnector:
         """Create provd's SSH key and API token in the cluster, and store the connection.
 
         Call it within `log_in`. A single node first becomes a cluster of one if the request names one. After
-        a failure, key and token are removed again. The first node that provd has installed is disconnected
-        first. Raises `Conflict` before anything has changed, and `ClusterFailed`.
+        a failure, key and token are removed again. Raises `Conflict` before anything has changed, and
+        `ClusterFailed`.
         """
         root = login.root
         address = login.address
         name, new = await _cluster_of(root, login.status, login.request.create_cluster)
-        if self.access.single_node is not None and not self.access.is_lost:
-            await self._disconnect(by, force=True)
         user = self.access.own_user
         grant = Grant(
             root=root,
@@ -269,52 +267,52 @@ class ClusterConnector:
         Raises `Conflict`, and without `force` `ClusterFailed` if provd cannot remove both.
         """
         async with self._lock:
-            return await self._disconnect(by, force=force)
-
-    async def _disconnect(self, by: str, *, force: bool) -> Sequence[str]:
-        """Do the work of `disconnect`. The caller holds the connector's lock."""
-        row = self.access.created
-        known = self.access.credentials
-        if row is None and self.config.proxmox.existing_node is not None:
-            raise Conflict(f"{self.config.source} names this cluster: remove proxmox.existing_node there")
-        if row is None or known.token is None or known.key is None:
-            raise Conflict("provd is not connected to a cluster")
-        self.app_state.store.read(require_no_operations)
-        if (tests := self.app_state.store.read(selftests.left_over)) and not force:
-            raise Conflict(f"a test has left the {tests[0].machine}. Run `provd selftest --destroy` first")
-        failures = await self._revoke(known.key, known.token)
-        left = [user_remains(known.token.user), key_remains(known.key)] if failures else []
-        if failures and not force:
-            raise ClusterFailed(
-                f"token and key could not be removed: {'; '.join(failures)}",
-                advice=[
-                    "If no node is left, stay connected: provd needs that to bring them back",
-                    "Otherwise try again when `provd cluster check` finds SSH and quorum, or disconnect "
-                    "anyway",
-                ],
-            )
-
-        left += [f"Destroy the {test.machine}, which a test has left" for test in tests]
-        left += self.app_state.store.read(not_undone)
-
-        def write(change: Change) -> None:
-            """Forget the cluster and the machines that self-tests have left, and log that."""
-            forget_cluster(change, self.access.configured_fingerprint)
-            for test in tests:
-                selftests.set_cleanup_result(change.db, test.operation_id, is_gone=True, note=DISCONNECTED)
-            result = ". ".join(left) or "provd's API token and SSH key were removed and verified"
-            change.note(
-                NewActivity(
-                    event=Event.CLUSTER_FORGOTTEN,
-                    message=f"{by} disconnected {cluster_label(row.name)}. {result}",
-                    level=Level.WARNING if left else Level.INFO,
+            row = self.access.created
+            known = self.access.credentials
+            if row is None and self.config.proxmox.existing_node is not None:
+                raise Conflict(f"{self.config.source} names this cluster: remove proxmox.existing_node there")
+            if row is None or known.token is None or known.key is None:
+                raise Conflict("provd is not connected to a cluster")
+            self.app_state.store.read(require_no_operations)
+            if (tests := self.app_state.store.read(selftests.left_over)) and not force:
+                raise Conflict(
+                    f"a test has left the {tests[0].machine}. Run `provd selftest --destroy` first"
                 )
-            )
+            failures = await self._revoke(known.key, known.token)
+            left = [user_remains(known.token.user), key_remains(known.key)] if failures else []
+            if failures and not force:
+                raise ClusterFailed(
+                    f"token and key could not be removed: {'; '.join(failures)}",
+                    advice=[
+                        "If no node is left, stay connected: provd needs that to bring them back",
+                        "Otherwise try again when `provd cluster check` finds SSH and quorum, or disconnect "
+                        "anyway",
+                    ],
+                )
 
-        with trio.fail_after(WRITE_SECONDS, shield=True):
-            await self.app_state.change(write, deletes_secrets=True)
-        self.connection.ssh_logins.forget()
-        return left
+            left += [f"Destroy the {test.machine}, which a test has left" for test in tests]
+            left += self.app_state.store.read(not_undone)
+
+            def write(change: Change) -> None:
+                """Forget the cluster and the machines that self-tests have left, and log that."""
+                forget_cluster(change, self.access.configured_fingerprint)
+                for test in tests:
+                    selftests.set_cleanup_result(
+                        change.db, test.operation_id, is_gone=True, note=DISCONNECTED
+                    )
+                result = ". ".join(left) or "provd's API token and SSH key were removed and verified"
+                change.note(
+                    NewActivity(
+                        event=Event.CLUSTER_FORGOTTEN,
+                        message=f"{by} disconnected {cluster_label(row.name)}. {result}",
+                        level=Level.WARNING if left else Level.INFO,
+                    )
+                )
+
+            with trio.fail_after(WRITE_SECONDS, shield=True):
+                await self.app_state.change(write, deletes_secrets=True)
+            self.connection.ssh_logins.forget()
+            return left
 
     async def _revoke(self, key: KeyPair, token: ApiToken) -> list[str]:
         """Remove token and key through the first known node that can do it.
@@ -333,18 +331,14 @@ class ClusterConnector:
         return failures or ["provd knows no node"]
 
     def _require_no_cluster(self) -> None:
-        """Raise `Conflict` if provd has a cluster already, by credential files or a stored connection.
-
-        The first node that provd has installed does not count, because the owner has not connected it.
-        """
+        """Raise `Conflict` if provd has a cluster already, by credential files or a stored connection."""
         if self.access.is_set_by_files:
             raise Conflict(
                 f"provd already has access to the cluster at {self.config.proxmox.existing_node}, with the "
                 "token and key of credentials.cluster_token_file and credentials.cluster_ssh_key_file. "
                 "`provd cluster check` tests them"
             )
-        row = self.access.created
-        if row is not None and row.exists and row.single_node is None and not self.access.is_lost:
+        if (row := self.access.created) is not None and row.exists and not self.access.is_lost:
             raise Conflict(
                 f"provd is connected to {cluster_label(row.name)}. Disconnect it first",
                 advice=[

@@ -78,6 +78,8 @@ class InstallRequest:
     """The new cluster keeps the enterprise repository. Otherwise its nodes get no-subscription."""
     force: str | None = None
     """The new name, typed to continue although a check blocks the rebuild. Not for a new cluster."""
+    force_only: tuple[str, ...] = ()
+    """As for a rebuild."""
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that were not tested on real systems, as for a rebuild."""
     network_like: str = ""
@@ -92,6 +94,7 @@ class InstallRequest:
         """The request that installs the host once it has its name and options."""
         return RebuildRequest(
             force=self.force,
+            force_only=self.force_only,
             disks=self.disks,
             accept_untested=self.accept_untested,
             pool_disks=self.pool_disks,
@@ -155,11 +158,12 @@ class MachineAdder:
             raise
 
     async def inspect(self, host_id: HostId, by: str) -> Operation:
-        """Start an inspection, which boots the host into the live system to read its hardware and disks.
+        """Start an inspection, which boots the host into the live system to read its hardware and disks."""
+        await self.require_unused(self.app_state.host(host_id))
+        return await self.operations.start(host_id, Kind.INSPECTION, by)
 
-        Raises `Conflict` for a machine that may be in use, because a power driver would reset it.
-        """
-        host = self.app_state.host(host_id)
+    async def require_unused(self, host: Host) -> None:
+        """Raise `Conflict` for a machine that may be in use, because a power driver would reset it."""
         lookup = await self.rebuilds.preflight.look_up(host, None)
         if host.state is State.READY or lookup.node(host.hostname) is not None:
             raise Conflict(
@@ -171,7 +175,6 @@ class MachineAdder:
             raise Conflict(other.message, advice=[other.advice])
         if isinstance(lookup.survey, NoAnswer):
             raise Conflict(f"provd cannot check whether {host.hostname} is in the cluster: {lookup.survey}")
-        return await self.operations.start(host_id, Kind.INSPECTION, by)
 
     def draft(self, host: Host, inspection: Inspection, *, follows_nodes: bool) -> Draft:
         """Return the plan that provd proposes for the inspected machine.

@@ -13,7 +13,7 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.identity import Identity, parse_label
 from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.errors import Conflict, Invalid
-from provd.domain.hosts import Host, HostId, Mac, StaticAddress, parse_hostname
+from provd.domain.hosts import Host, HostId, Mac, Membership, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, kind_words
 from provd.domain.provisioning.boot_mode import BootChoice
@@ -48,6 +48,8 @@ class HostEdit:
     """The disks to install on. An empty list: those of the server type, with its file system."""
     boot_mode: BootChoice | None = None
     """How it boots the installer. provd also forgets that the live system got stuck on it."""
+    cluster: Membership | None = None
+    """With `none`, it stays standalone, and provd does not manage it."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -79,6 +81,7 @@ class HostEditor:
                     Allocator(db, is_free=rules.is_free),
                 )
             new = self._with_boot_mode(new, wanted.boot_mode)
+            new = declare(new, {"cluster": wanted.cluster}) if wanted.cluster else new
             identity = identities.get(db, host_id)
             changes = list(_differences(old, new))
             serial = None if wanted.serial and identity.is_confirmed_as(wanted.serial) else wanted.serial
@@ -122,7 +125,7 @@ class HostEditor:
         leaves = self.server_types.is_standalone(new) and not self.server_types.is_standalone(old)
         if leaves and self.access.joins(old) and _node_named_like(old, nodes) is not None:
             raise Invalid(
-                f"{old.hostname} is in the cluster, and hosts of the type {new.server_type} are not. "
+                f"{old.hostname} is in the cluster, and would be standalone after this change. "
                 "Remove it from the cluster first",
                 "server_type",
             )

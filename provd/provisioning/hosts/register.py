@@ -31,7 +31,7 @@ from provd.provisioning.hosts.server_type import IMPORTED, awaits_type, has_too_
 from provd.provisioning.hosts.used_names import UsedNames
 from provd.store import hosts, operations
 from provd.store.baremetal import identities
-from provd.store.cluster import node_machines
+from provd.store.cluster import created_cluster, node_machines
 from provd.store.database import Db
 from provd.store.host_changes import AppState, Change
 from provd.store.host_os import removed_hosts
@@ -325,7 +325,7 @@ class HostRegistry:
     async def remove(self, host_id: HostId, by: str) -> None:
         """Remove a host from provd without changing the machine.
 
-        Raises `Conflict` if an operation uses it.
+        Raises `Conflict` if an operation uses it, or provd is connected to it as its single node.
         """
 
         def write(change: Change) -> None:
@@ -335,6 +335,8 @@ class HostRegistry:
                 raise Conflict(
                     f"{holder.noun} {holder.id} of {host.hostname} is in progress: cancel it first"
                 )
+            if reason := created_cluster.why_needed(change.db, host):
+                raise Conflict(reason)
             protection = f". Its protection has ended: {host.protected}" if host.protected else ""
             change.note(
                 NewActivity(

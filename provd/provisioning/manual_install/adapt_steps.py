@@ -114,7 +114,7 @@ def _step(name: str, title: str, action: Callable[[Context], Awaitable[str]], ad
             why = str(exc) or f"it did not answer within {duration(STEP_SECONDS)}"
             raise CannotInstall(
                 f"provd could not set up the system at {context.host.ip}: {why}.",
-                advice=[advice, f"Then continue with `provd host retry {context.operation.hostname}`."],
+                advice=[advice, f"Then continue with `provd host repair {context.operation.hostname}`."],
             ) from exc
 
     return Step(name=f"adapt_{name}", title=title, do=do)

@@ -131,6 +131,14 @@ class RebuildFacts(StopFacts):
     # --- derived ---
 
     @property
+    def becomes_single_node(self) -> bool:
+        """Whether provd has no cluster, and connects to this host as its first node."""
+        is_known = (
+            self.is_machine_confirmed or self.choices.vouches_for_machine or not self.confirms_new_machines
+        )
+        return self.first_node is not None and self.first_node.id == self.host.id and is_known
+
+    @property
     def is_first_installation(self) -> bool:
         """Whether provd knows no earlier system of the host."""
         is_retry = self.host.state is State.FAILED and self.old_system.has_only_failed_installations

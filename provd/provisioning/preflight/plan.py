@@ -88,7 +88,7 @@ class OperationPlanView(TypedDict):
     typed_name: str | None
     """A person has to type this to confirm."""
     as_shown: Mapping[str, Any]
-    """Add these fields to the request, and provd starts this plan or nothing."""
+    """Add these fields to the request, so that the start keeps to this plan."""
 
 
 def plan_view(

@@ -1,7 +1,7 @@
 """Checks whether a host can be rebuilt, before anything is erased. A pure function of the `RebuildFacts`."""
 
 import json
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from datetime import datetime
 
 from attrs import Factory, evolve, frozen
@@ -262,9 +262,7 @@ class PreflightReport:
 
     def raise_if_grown(self, shown_losses: Collection[str] | None) -> None:
         """Raise `OutdatedPlan` for a loss that a dry run has not shown. None: the request names no plan."""
-        if shown_losses is not None and (new := sorted(set(self.losses).difference(shown_losses))):
-            message = f"The plan has changed, and nothing has started. New: {listed(new, 10)}. Check again."
-            raise OutdatedPlan(message, self.blockers)
+        raise_if_grown(self.losses, shown_losses, self.blockers)
 
     def raise_unless_named(self, forced: Sequence[str]) -> None:
         """Raise `BlockedByChecks` unless `forced` names every blocking check.
@@ -329,6 +327,15 @@ class BlockedByChecks(Conflict):
 
 class OutdatedPlan(BlockedByChecks):
     """Nothing was started, because it would lose more than its dry run has shown."""
+
+
+def raise_if_grown(
+    losses: Iterable[str], shown: Collection[str] | None, blockers: Sequence[Check] = ()
+) -> None:
+    """Raise `OutdatedPlan` for a loss that is not among the `shown` ones. None: no plan was shown."""
+    if shown is not None and (new := sorted(set(losses).difference(shown))):
+        message = f"The plan has changed, and nothing has started. New: {listed(new, 10)}. Check again."
+        raise OutdatedPlan(message, blockers)
 
 
 def run_checks(facts: RebuildFacts) -> PreflightReport:

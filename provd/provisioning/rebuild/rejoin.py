@@ -16,16 +16,26 @@ from provd.provisioning.rebuild.operation import REBUILD
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.sequence import in_state
 from provd.provisioning.rebuild.steps import join, offline_install, set_up, start_infrastructure
+from provd.store.baremetal import identities
 from provd.store.cluster import rejoins
 from provd.store.host_changes import Change
+from provd.store.host_os import data_pools
+
+
+def _plan(services: Services, change: Change, host: Host, options: RebuildOptions) -> None:
+    """Decide the steps as the failed installation did, which may have trusted the first machine."""
+    trusts = identities.get(change.db, host.id).trusts_first
+    REBUILD.before_plan(services, change, host, evolve(options, trust_first_machine=trusts))
 
 
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
 ) -> None:
     """Record the start of a retry from the join. Raises `Conflict` if no temporary key was kept for that."""
-    if rejoins.of(change.db, host.id, change.at) is None:
+    retry = rejoins.of(change.db, host.id, change.at)
+    if retry is None or host.state is not State.FAILED:
         raise Conflict(f"the join of {host.hostname} can no longer be retried")
+    data_pools.confirm(change.db, operation.id, data_pools.confirmed(change.db, retry.operation_id))
     change.fact(host.id, Fact.REJOIN_STARTED, f"retry from join started by {operation.started_by}")
 
 
@@ -70,5 +80,6 @@ REJOIN = evolve(
         ),
         sequence.READY,
     ],
+    before_plan=_plan,
     on_start=_start,
 )

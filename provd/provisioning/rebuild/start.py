@@ -107,15 +107,16 @@ class RebuildStarter:
         *,
         confirmed: Host | None = None,
         new_cluster: str = "",
+        after: Host | None = None,
     ) -> tuple[PreflightReport, RebuildFacts]:
         """Run the preflight checks of a rebuild without starting it, and return the report and the facts.
 
         Each way to install a host gets its plan here. `confirmed` is the host as the owner has set it up for
-        its inspected machine, and `new_cluster` a cluster that is not planned yet. A report that blocks has
-        all options that the request lacks. Raises `Invalid`, and `Conflict` if provd cannot test the hardware
-        or the host is being moved.
+        its inspected machine, and `new_cluster` a cluster that is not planned yet. The same request starts
+        the host `after` first. A report that blocks has all options that the request lacks. Raises `Invalid`,
+        and `Conflict` if provd cannot test the hardware or the host is being moved.
         """
-        report, facts = await self._run_checks(host_id, request, confirmed, new_cluster)
+        report, facts = await self._run_checks(host_id, request, confirmed, new_cluster, after)
         return await self._with_missing_options(request, report, facts), facts
 
     async def _with_missing_options(
@@ -129,7 +130,12 @@ class RebuildStarter:
         return evolve(report, checks=with_timeouts(report.checks, report.hostname, timeouts))
 
     async def _run_checks(
-        self, host_id: HostId, request: RebuildRequest, confirmed: Host | None = None, new_cluster: str = ""
+        self,
+        host_id: HostId,
+        request: RebuildRequest,
+        confirmed: Host | None = None,
+        new_cluster: str = "",
+        after: Host | None = None,
     ) -> tuple[PreflightReport, RebuildFacts]:
         if not 0 <= request.test_minutes <= LONGEST_TEST_MINUTES:
             raise Invalid(f"must be between 0 and {LONGEST_TEST_MINUTES}", "test_minutes")
@@ -161,6 +167,8 @@ class RebuildStarter:
             chooses_system=confirmed is not None,
         )
         facts = evolve(facts, choices=choices)
+        if after is not None and facts.first_node == facts.host:
+            facts = evolve(facts, first_node=after)
         return with_rebuild_losses(run_checks(facts), facts), facts
 
     async def start(

@@ -2,7 +2,7 @@
 
 from attrs import field, frozen
 
-from provd.domain.hosts import HostId
+from provd.domain.hosts import Host, HostId
 from provd.store.database import Db
 
 
@@ -36,6 +36,14 @@ class CreatedCluster:
 def get(db: Db) -> CreatedCluster | None:
     row = db.execute("SELECT * FROM created_cluster").fetchone()
     return CreatedCluster(**dict(row)) if row is not None else None
+
+
+def why_needed(db: Db, host: Host) -> str | None:
+    """Return why provd cannot do without this host, if it is the single node that provd is connected to."""
+    created = get(db)
+    if created is None or not created.exists or created.single_node != host.id:
+        return None
+    return f"provd manages {host.hostname} as its only node. First run `provd cluster disconnect`"
 
 
 def put(db: Db, cluster: CreatedCluster) -> None:

@@ -223,8 +223,7 @@ def cluster(parts: Parts) -> Check:
     seen = last.survey.cluster if last is not None and last.survey is not None else None
     if seen is None:
         return unknown("Cluster", f"{node} has not been checked yet.", advice="Check it on the page Cluster.")
-    quorum = "quorate" if seen.quorate else "no quorum"
-    return ok("Cluster", f"{seen.name}: {len(seen.nodes)} nodes, {quorum}.")
+    return ok("Cluster", f"{seen.name}: {len(seen.nodes)} nodes, quorate.")
 
 
 def inventory(parts: Parts) -> Check:

@@ -6,10 +6,12 @@ from enum import StrEnum
 from typing import Annotated, TypedDict
 from urllib.parse import urlencode
 
+from attrs import frozen
 from quart import Blueprint, Response, g
 
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import HostId, HostOptions, Mac
+from provd.domain.text.printable import AnyText
 from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.provisioning.hosts.server_type import is_placeholder
@@ -44,6 +46,7 @@ from provd.web.json_views import (
     sighting_views,
 )
 from provd.web.plans import started
+from provd.web.provisioning.remove import RemovalCheckRequest, require_as_shown
 
 HOSTS = 200
 """Default number of hosts in a list."""
@@ -86,6 +89,12 @@ class Removal(StrEnum):
 
     KEEP = "keep"
     REMOVE = "remove"
+
+
+@frozen(kw_only=True)
+class RemovalRequest(PasswordRequest):
+    shown_losses: tuple[AnyText, ...] | None = None
+    """From `as_shown` of its check. With it, a removal that would lose more gets status 409."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -203,7 +212,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def remove_host(
         host_id: HostId,
-        body: PasswordRequest,
+        body: RemovalRequest,
         *,
         cluster: Annotated[
             Removal | None,
@@ -224,6 +233,9 @@ def blueprint(parts: Parts) -> Blueprint:
             await check_password(parts, host_id, body.cluster_password)
             password = body.cluster_password
             erases = wipe is not None
+            if body.shown_losses is not None:
+                request = RemovalCheckRequest(cluster_password=password, wipe=erases)
+                await require_as_shown(parts, host, request, body.shown_losses)
             return started(
                 parts,
                 await parts.provisioning.decommission_starter.start(host.id, password, g.actor, wipe=erases),

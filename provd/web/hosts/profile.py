@@ -8,7 +8,7 @@ from attrs import frozen
 from quart import Blueprint, Response, g
 
 from provd.domain.checks import Result
-from provd.domain.errors import Conflict
+from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.operations import Kind
 from provd.domain.text.wording import counted, listed
@@ -118,6 +118,8 @@ def blueprint(parts: Parts) -> Blueprint:
         """Apply the profile of a running cluster node again. Changes only what differs."""
         if not only_repository and (why := parts.server_types.why_undescribed(parts.app_state.host(host_id))):
             raise Conflict(why)
+        if dry_run and only_repository:
+            raise Invalid("has no dry run: it changes only the repository", "only_repository")
         if dry_run:
             plan = await drift_of(host_id)
             return await show_plan(plan, plan["question"], "Apply profile", manual="profile")

@@ -82,7 +82,10 @@ async def _plan(parts: Parts, host: Host, stopped: LeftoverList) -> OperationPla
     resolves = [step["message"] for step in stopped["leftovers"]]
     disks: list[str] = []
     if joins:
-        resolves.insert(0, f"This joins {name} to the cluster, and finishes its setup.")
+        join = (
+            f"joins {name} to the cluster, and finishes its setup" if parts.proxmox.access.joins(host) else ""
+        )
+        resolves.insert(0, f"This {join or f'finishes the setup of {name}'}.")
     elif host.state is State.FAILED:
         resolves.append("Its rebuild has failed. provd verifies its old system, and marks it as ready.")
     elif any(

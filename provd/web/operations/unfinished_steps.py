@@ -9,6 +9,7 @@ from quart import Blueprint, g
 from provd.cluster.drain.away import GUESTS_AWAY
 from provd.domain.checks import CheckView, check_view
 from provd.domain.hosts import Host, HostId
+from provd.domain.lifecycle import State
 from provd.operations.unfinished import dismiss
 from provd.parts import Parts
 from provd.recovery.repair.operation import why_no_repair
@@ -42,7 +43,11 @@ def unfinished_steps_view(parts: Parts, host: Host) -> LeftoverList:
     in_maintenance = parts.store.read(lambda db: maintenance.is_on(db, host.id))
     busy = parts.store.read(lambda db: operations.busy(db, host))
     steps = [] if busy else parts.store.read(lambda db: unfinished_steps.of(db, host.id))
-    joins = not busy and parts.store.read(lambda db: rejoins.of(db, host.id, now())) is not None
+    joins = (
+        not busy
+        and host.state is State.FAILED
+        and parts.store.read(lambda db: rejoins.of(db, host.id, now())) is not None
+    )
     obstacle = (
         "" if joins else busy or parts.store.read(lambda db: why_no_repair(db, parts.proxmox.access, host))
     )

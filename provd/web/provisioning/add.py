@@ -24,7 +24,9 @@ from provd.provisioning.preflight.choices import (
     choice,
 )
 from provd.provisioning.preflight.plan import (
+    OperationPlanView,
     PlanChoiceView,
+    plan_view,
 )
 from provd.provisioning.preflight.view import PreflightView
 from provd.store import activity
@@ -129,9 +131,17 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
     @routes.post("/api/hosts/<id:host_id>/inspect")
     @endpoint
-    async def inspect_host(host_id: HostId) -> Accepted[OperationView]:
+    async def inspect_host(
+        host_id: HostId, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | OperationPlanView:
         """Let the machine boot the live system, which reports its hardware and disks. Nothing is erased."""
-        return started(parts, await parts.provisioning.machine_adder.inspect(host_id, g.actor))
+        if not dry_run:
+            return started(parts, await parts.provisioning.machine_adder.inspect(host_id, g.actor))
+        host = parts.app_state.host(host_id)
+        await parts.provisioning.machine_adder.require_unused(host)
+        return plan_view(
+            [], "", effect=f"This reads the disks of {host.hostname} at its next PXE boot.", question=""
+        )
 
     @routes.get("/api/hosts/<id:host_id>/inspection")
     @endpoint
@@ -216,7 +226,11 @@ def _plan(parts: Parts, request: InstallRequest, checked: InstallCheck) -> Insta
             *(consent for consent in plan["choices"] if consent["field"] == "accept_untested"),
         ],
         "overridable": plan["overridable"] and not request.new_cluster,
-        "override": {"force": request.hostname} if plan["overridable"] and not request.new_cluster else {},
+        "override": {
+            field: value
+            for field, value in plan["override"].items()
+            if field != "give_up" and not request.new_cluster
+        },
         "as_shown": pinned,
         "system": _system_view(RootSystem.of(facts.plan)) if isinstance(facts.plan, InstallPlan) else None,
         "pool_disks": pinned["pool_disks"],

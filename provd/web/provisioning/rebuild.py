@@ -65,7 +65,8 @@ class RebuildsRequest:
 def rebuild_plan(parts: Parts, request: RebuildRequest, checked: Checked) -> PreflightView:
     """Return the plan for the installation of a host, in whichever way that is requested."""
     report, facts = checked
-    steps = parts.sequencer.plan(Kind.REBUILD, facts.host, options_of(request, report, facts))
+    joins = bool(facts.choices.new_cluster) or facts.becomes_single_node
+    steps = parts.sequencer.plan(Kind.REBUILD, facts.host, options_of(request, report, facts), joins=joins)
     return report_view(report, facts, [row.title for row in steps])
 
 
@@ -119,10 +120,13 @@ def blueprint(parts: Parts) -> Blueprint:
     def own_choices(request: RebuildRequest, checked: Sequence[Checked]) -> list[PlanChoiceView]:
         """Return the choices that only these routes have."""
         hosts = [facts.host for _, facts in checked]
+        needs_trust = [
+            facts.host
+            for _, facts in checked
+            if access.must_confirm(facts.host) or facts.first_node == facts.host
+        ]
         is_unconfirmed = read(
-            lambda db: any(
-                access.must_confirm(host) and not identities.get(db, host.id).confirmed for host in hosts
-            )
+            lambda db: any(not identities.get(db, host.id).confirmed for host in needs_trust)
         )
         return [
             *password_choice(parts.proxmox.passwords.is_asked_for and any(map(access.joins, hosts))),
@@ -174,12 +178,20 @@ def blueprint(parts: Parts) -> Blueprint:
         )
         if not dry_run:
             return started_hosts(parts, *await starter.start_each(body.hosts, request, g.actor))
-        checked = []
+        checked: list[Checked] = []
         left_out = []
         with one_dry_run():
             for host_id in body.hosts:
+                earlier = next(
+                    (
+                        facts.first_node
+                        for report, facts in checked
+                        if facts.first_node and not report.blockers
+                    ),
+                    None,
+                )
                 try:
-                    checked.append(await starter.check(host_id, request))
+                    checked.append(await starter.check(host_id, request, after=earlier))
                 except Conflict as refusal:
                     left_out.append(str(refusal))
         views = [rebuild_plan(parts, request, each) for each in checked]

@@ -19,10 +19,11 @@ from provd.provisioning.preflight.choices import (
     password_choice,
 )
 from provd.provisioning.preflight.plan import OperationPlanView, check_views, plan_view
+from provd.provisioning.preflight.run import raise_if_grown
 from provd.provisioning.wipe.disks import check_idle_and_unprotected, known_disks
 from provd.status.waits import needs_password
 from provd.store import operations, unfinished_steps
-from provd.store.cluster import maintenance
+from provd.store.cluster import created_cluster, maintenance
 from provd.store.guests import guest_orders
 from provd.store.recovery import failback
 from provd.web.host_os.config_backup import config_backups_view
@@ -144,12 +145,22 @@ def _as_left(unfinished: UnfinishedStep) -> str:
     return unfinished.message
 
 
+async def require_as_shown(
+    parts: Parts, host: Host, request: RemovalCheckRequest, shown: Sequence[str]
+) -> None:
+    """Raise `OutdatedPlan` if the removal would lose more than its plan has `shown`."""
+    plan = _plan(parts, host, request, *await _removal(parts, host, request))
+    raise_if_grown(plan["as_shown"]["shown_losses"], shown)
+
+
 def _plan(
     parts: Parts, host: Host, request: RemovalCheckRequest, removal: _Removal, steps: Sequence[str]
 ) -> RemovalView:
     name = host.hostname
     problem = removal["problem"]
     disks = parts.store.read(lambda db: known_disks(db, host.id))
+    losses = [f"{name} discards {removal['labels'][guest]}" for guest in removal["lost_guests"]]
+    losses += [f"{name} loses: {disk.described}" for disk in disks if request.wipe]
     plan = plan_view(
         check_views([impossible("host", problem)] if problem else []),
         f"Blocked: {name} cannot be removed now." if problem else f"{name} can be removed.",
@@ -163,6 +174,7 @@ def _plan(
         steps=steps,
         effect=erasure(name, map(disk_view, disks)) if request.wipe else "",
         question=f"Remove {name} from {'provd' if request.keep else 'provd, the cluster and the inventory'}?",
+        as_shown={"shown_losses": losses},
     )
     return {**plan, **removal}
 
@@ -198,7 +210,7 @@ async def _removal(parts: Parts, host: Host, request: RemovalCheckRequest) -> tu
         forgets=removal_warnings(parts, host, stays=request.keep),
     )
     if request.keep:
-        busy = parts.store.read(lambda db: operations.busy(db, host))
+        busy = parts.store.read(lambda db: operations.busy(db, host) or created_cluster.why_needed(db, host))
         return {
             **view,
             "problem": busy,

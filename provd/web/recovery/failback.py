@@ -246,8 +246,17 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
             else "Nothing is left to do.",
             changes={"Guests": [f"{guest['label']}: {guest['message']}" for guest in guests]},
             question="Return these guests?",
-            as_shown={"guests": coming or [guest["vmid"] for guest in guests]},
+            as_shown={"guests": [guest["vmid"] for guest in guests]},
         )
+        if body.use_old:
+            swapped = (old for old in view["volumes"] if {old["volume"], str(old["vmid"])} & {*body.use_old})
+            lines = [f"{old['key']} of {old['label']}: {old['message']}" for old in swapped]
+            plan |= {
+                "changes": {**plan["changes"], "Volumes": lines},
+                "effect": "The guest restarts with its old data, and keeps the other volume as an unused "
+                "disk.",
+                "question": "Continue?",
+            }
         return await show_plan(
             ReturnPlanView(**plan, **view),
             f"The rescued guests of {host.hostname}",
@@ -255,6 +264,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
             "return",
             manual="dead-node#return-the-guests",
             host_id=host_id,
+            go_request={"guests": coming} if coming else None,
         )
 
     @api.delete("/hosts/<id:host_id>/return/<id:vmid>")

@@ -9,12 +9,17 @@ from provd.domain.guests.guest_orders import GuestAction, GuestOrders, GuestTask
 from provd.domain.guests.recovery_options import RecoveryOption
 from provd.domain.hosts import Host, HostId
 from provd.parts import Parts
+from provd.provisioning.preflight.choices import choice
+from provd.provisioning.preflight.plan import OperationPlanView, plan_view
 from provd.recovery.next_step.guests import recommended_order, why_not_recommended
 from provd.status.recovery import guests_with_old_volumes
 from provd.store import operations
 from provd.store.guests import guest_orders
 from provd.web.http.endpoints import Accepted, endpoint
-from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.json_views import OperationView, Time, rfc3339
+from provd.web.plans import DryRun, started
+
+_EFFECTS = {"start": "This starts", "replica": "This starts the replica of", "restore": "This restores"}
 
 
 class GuestTaskView(TypedDict):
@@ -108,6 +113,41 @@ def is_offline_node(parts: Parts, host: Host) -> bool:
     return node is not None and not node.online
 
 
+def _plan(host: Host, listed: GuestTaskList, request: GuestOrders) -> OperationPlanView:
+    """Return the plan for these orders, as of the last check of the guests."""
+    tasks = {task["vmid"]: task for task in listed["guests"]}
+    labels = {vmid: task["label"] for vmid, task in tasks.items()}
+    effects = [
+        f"{_EFFECTS[one.action]} {labels.get(one.vmid, f'guest {one.vmid}')}." for one in request.guests
+    ]
+    copies = [
+        (order, tasks[order.vmid])
+        for order in request.guests
+        if order.action != "start" and order.vmid in tasks
+    ]
+    lines = [
+        f"{task['label']}: {task['message']} {task['warning']}".rstrip()
+        + (f" You have chosen {order.backup}." if order.backup not in ("", task["backup"]) else "")
+        for order, task in copies
+    ]
+    off = choice(
+        "old_system_is_off",
+        request.old_system_is_off,
+        label=f"{host.hostname} is off, and stays off",
+        question="Is the old system off, and does it stay off?",
+    )
+    return plan_view(
+        [],
+        "",
+        choices=[off]
+        if any(order.action == "replica" and task["needs_word"] for order, task in copies)
+        else [],
+        changes={"Guests": effects, "Copies": lines},
+        effect="These guests continue from the state of their backup or replica." if copies else "",
+        question="Continue?" if copies else "",
+    )
+
+
 def add_routes(api: Blueprint, parts: Parts) -> None:
     """Add the API routes that list, check, recover and dismiss the guests of a dead node."""
 
@@ -128,10 +168,14 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
 
     @api.post("/hosts/<id:host_id>/guests")
     @endpoint
-    async def recover_guests(host_id: HostId, body: GuestOrders) -> Accepted[OperationView]:
+    async def recover_guests(
+        host_id: HostId, body: GuestOrders, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | OperationPlanView:
         """Start guests on the list, restore them from their backups, or start them from their replicas."""
-        operation = await parts.recovery.rescues.order(host_id, body, g.actor)
-        return Accepted(operation_view(parts, operation), f"/api/operations/{operation.id}")
+        if dry_run:
+            host = parts.app_state.host(host_id)
+            return _plan(host, guest_tasks_view(parts, host), body)
+        return started(parts, await parts.recovery.rescues.order(host_id, body, g.actor))
 
     @api.delete("/hosts/<id:host_id>/guests/<id:vmid>")
     @endpoint

@@ -42,6 +42,11 @@ from provd.web.json_views import OperationView, Time, rfc3339
 from provd.web.plans import DryRun, show_plan, started
 from provd.web.updates.rollout import RenewalStatus, rollout_view
 
+_UNPINS = (
+    "This boots its newest kernel. If the node has a network with it, the pin ends. Otherwise it returns to "
+    "the kernel that runs now."
+)
+
 
 class PackageView(TypedDict):
     name: str
@@ -131,7 +136,8 @@ def blueprint(parts: Parts) -> Blueprint:
         found = await parts.updates.rollouts.check(body, kind)
         hosts = [check_view(parts, report, kind, body) for report, _ in found]
         nodes = pending.nodes()
-        title = f"{kind_words(kind).capitalize()} {nodes[0].hostname if len(nodes) == 1 else 'the cluster'}"
+        is_alone = len(parts.proxmox.connection.remembered()) == 1
+        title = f"{kind_words(kind).capitalize()} {hosts[0]['hostname'] if is_alone else 'the cluster'}"
         return await show_plan(_rollout_plan(hosts, nodes, kind, body), f"{title}?", title, manual="updates")
 
     @api.get("/hosts/<id:host_id>/updates")
@@ -216,9 +222,15 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @api.delete("/hosts/<id:host_id>/maintenance")
     @endpoint
-    async def end_maintenance(host_id: HostId) -> Accepted[OperationView]:
+    async def end_maintenance(
+        host_id: HostId, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | OperationPlanView:
         """Verify a node that is in maintenance, and bring its guests back."""
-        return started(parts, await starter.end_maintenance(host_id, g.actor))
+        if not dry_run:
+            return started(parts, await starter.end_maintenance(host_id, g.actor))
+        report = (await starter.checks.end_maintenance(host_id)).report
+        effect = f"This verifies {report.hostname}, and brings its guests back."
+        return plan_view(check_views(report.checks), report.message, effect=effect, question="")
 
     return api
 
@@ -252,6 +264,7 @@ def check_view(parts: Parts, report: PreflightReport, kind: Kind, request: objec
             choices=_reboot_choices(checks, kind, request),
             changes={verb: [f"{name}: {(outlook or pending)['summary']}"]},
             losses={"Erased": ["Nothing."]},
+            effect=_UNPINS if isinstance(request, RestartRequest) and request.unpin_kernel else "",
             question=f"{verb} {name}?",
             as_shown=pinned_losses(report),
         )

@@ -5,6 +5,7 @@ from functools import partial
 
 from playwright.sync_api import expect
 
+from deploy.lab.cluster.commands import qdevice
 from support.browser.appearance import Screenshots
 from support.browser.contexts import Visit
 from support.browser.homelab import Homelab, open_homelab
@@ -103,6 +104,30 @@ def test_the_form_follows_a_correction_of_the_type(lab, page):
     lab.do(add_type, lab.world, "any", addresses=addresses | {"gateway": "127.77.1.253"})
     expect(page.get_by_label("Gateway")).to_have_value("127.77.1.253")
     expect(page.locator("#plan-values")).to_contain_text("127.77.1.50/24 · server type any")
+
+
+def test_a_refused_start_keeps_the_choices_and_overrides_nothing_unseen(tmp_path, visit, browser_errors):
+    browser_errors.announce("status of 409")
+    with open_homelab(tmp_path / "lab", nodes=1, trusted=True) as lab:
+        lab.start()
+        lab.do(lab.world.more_nodes, 3)
+        script = lab.world.lab.directory / "scripts/setup.sh"
+        script.parent.mkdir()
+        script.write_text("#!/bin/sh\n")
+        host = lab.do(inspect, lab.world, lab.machine(4), options={"profile": {"script": "setup.sh"}})
+        script.unlink()
+        page = visit(lab)
+        open_page(page, f"/hosts/{host['id']}/add")
+        name = page.get_by_label("Name", exact=True)
+        name.fill("mine")
+        expect(page.locator("#plan-effect")).to_contain_text("of mine")
+        page.locator("#plan-override input").check()
+        qdevice.set_up(lab.world.cluster)
+        page.get_by_role("button", name="Install").click()
+        expect(page.locator("#plan-form [data-part=alert]")).to_contain_text("QDevice")
+        expect(page.locator("#plan-override input")).to_have_count(2)
+        page.evaluate("import('/static/events/refresh.js').then(({ refresh }) => refresh())")
+        expect(name).to_have_value("mine")
 
 
 def test_a_proposal_that_is_refused_can_be_corrected(lab, page, browser_errors):

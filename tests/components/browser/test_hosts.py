@@ -115,7 +115,7 @@ def test_rebuilds_several_hosts(lab: Homelab, page: Page) -> None:
         expect(page.locator("#told")).to_have_text("2 installations started.")
         for host in ({"id": 1}, {"id": 2}):
             expect(word(tile(page, host), "pxe_ready")).to_be_visible()
-        expect(page.get_by_role("region", name="Selection")).to_be_visible()  # the one that was left out
+        expect(page.get_by_role("region", name="Selection")).to_contain_text("1 selected")  # It was left out.
 
 
 def test_several_nodes_show_their_disks_and_the_real_obstacle(tmp_path, visit, screenshots) -> None:

@@ -15,9 +15,9 @@ from provd.cli.errors import Blocked, Outdated, WrongUse
 from provd.cluster.ok_to_stop.guests import ALLOW_RESTART
 from provd.domain.checks import Check, Result, blocked, ok, warning
 from provd.host_os.restore.preview import PreviewItem, RestorePreview
+from provd.provisioning.preflight.choices import guest_consents
 from provd.provisioning.preflight.plan import (
     check_views,
-    guest_consents,
     merged_plan,
     plan_view,
     restore_losses,
@@ -58,7 +58,8 @@ def test_counts_only_what_needs_no_attention(capsys: pytest.CaptureFixture[str])
 
 
 def test_names_each_loss_once() -> None:
-    assert BOTH["losses"]["Lost"] == ["Caches", "pve2: Other data (3 GiB): /srv"]
+    """What each system has is only in the details."""
+    assert BOTH["losses"]["Lost"] == ["pve2: Other data (3 GiB): /srv"]
     assert BOTH["losses"]["Interrupted"] == ["pve1: guest of pve1", "pve2: guest of pve2"]
     assert BOTH["as_shown"] == {"shown_losses": ["pve1", "pve2"]}
 
@@ -97,7 +98,7 @@ def test_a_refusal_names_what_blocks_each_node():
         "pve2": node("pve2", ok("ha", "No HA.")),
         "pve3": node("pve3", quorum, blocked("guests", "A guest.")),
     }
-    client = Mock(post=lambda *_, **__: merged_plan(plans, "All pass."))
+    client = Mock(request=lambda *_, **__: merged_plan(plans, "All pass."))
     with pytest.raises(Blocked, match=r"^pve1\. pve3\.$") as raised:
         Draft(client, "", {}, Flags(), returns=dict).run(dict)
     blockers = [check["message"] for check in raised.value.checks if check["result"] == "blocked"]
@@ -110,7 +111,7 @@ def test_a_new_plan_starts_only_after_a_new_answer(monkeypatch, yes, question, p
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
     monkeypatch.setattr(click, "confirm", asked := Mock())
 
-    def post(_path, request, dry_run=None, returns=None):
+    def post(_method, _path, request, dry_run=None, returns=None):
         if dry_run:
             return plan_view([], "", question=question, as_shown={"shown_losses": [len(sent)]})
         sent.append(request["shown_losses"])
@@ -119,16 +120,18 @@ def test_a_new_plan_starts_only_after_a_new_answer(monkeypatch, yes, question, p
         return {"id": 1}
 
     with pytest.raises(Outdated) if plans == 1 else nullcontext():
-        Draft(Mock(post=post), "", {}, Flags(yes=yes), returns=dict).run(dict)
+        Draft(Mock(request=post), "", {}, Flags(yes=yes), returns=dict).run(dict)
     assert sent == [[number] for number in range(plans)]
     assert asked.call_count == (2 if plans == 2 else 0)
 
 
 def test_a_consent_is_not_offered_as_the_way_past_another_check():
     checks = check_views([blocked("guests", "CT 101.", advice=ALLOW_RESTART), blocked("quorum", "No vote.")])
-    plan = plan_view(checks, "Blocked.", choices=guest_consents(checks, "restart_guests"))
+    plan = plan_view(
+        checks, "Blocked.", choices=guest_consents(checks, Mock(restart_guests=False), "restart_guests")
+    )
     with pytest.raises(Blocked, match=r"what else blocks \(quorum\), and add: --restart-guests$"):
-        Draft(Mock(post=lambda *_, **__: plan), "", {}, Flags(yes=True), returns=dict).run(dict)
+        Draft(Mock(request=lambda *_, **__: plan), "", {}, Flags(yes=True), returns=dict).run(dict)
 
 
 def test_a_refusal_does_not_present_options_as_enough_while_other_checks_block():

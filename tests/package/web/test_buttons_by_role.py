@@ -74,7 +74,7 @@ async def test_each_role_sees_only_its_buttons(tmp_path, nodes, is_paused):
         ]
         viewer, operator, admin = [await buttons(parts, role, paths) for role in Role]
     assert viewer == set()
-    assert ("Resume and erase" if is_paused else "Check the hosts") in operator
+    assert ("Resume and erase" if is_paused else "Check the hosts…") in operator
     assert {"Finish the setup…", "Test installation…"} <= operator
     assert "Upload a file…" in admin - operator
     assert ("Disconnect…" in admin - operator) is bool(nodes)

@@ -1,9 +1,12 @@
 """Each channel gets the same plan, and what starts is what was shown."""
 
 import json
+from pathlib import Path
 
 from package.web.page_lab import Page
 from provd.domain.text.channels import Channel, in_words_of
+from scenarios.cases.case_file import read_case
+from scenarios.cases.dead_node import after_death
 from scenarios.cases.past_operations import kinds
 from scenarios.cases.three_nodes import connected
 from scenarios.homelabs.owner import Owner
@@ -16,6 +19,7 @@ REQUESTS = {
     "host restart pve3": "{host}/restart",
     "host maintenance pve3 on": "{host}/maintenance",
 }
+CONTROL = read_case(Path(__file__).with_name("control.yaml"))
 ROLLOUTS = ("/api/cluster/restart", "/api/cluster/renewal")
 MAY_RESTART = {"restart_guests": True}
 
@@ -38,12 +42,17 @@ async def test_no_start_interrupts_a_guest_that_its_plan_has_not_named(tmp_path)
             assert "New: pve3 interrupts CT 113 (test)." in refusal["detail"]
         assert await kinds(terminal) == []
 
+        removal = await world.call(
+            "DELETE", f"{host}?cluster=remove&wipe=pve3", {"shown_losses": []}, expect=409
+        )
+        assert removal["outdated"]
+
         plan = await world.call("POST", f"{host}/restart?dry_run=true", MAY_RESTART)
         await owner.type_at("pve3", "pct shutdown 113")
         await world.call("POST", f"{host}/restart", MAY_RESTART | plan["as_shown"], expect=202)
 
 
-async def assert_one_plan(terminal, line, path, request, *answers):
+async def assert_one_plan(terminal, line, path, request, *answers, is_asked=True):
     """The API, the page, a script and a terminal get the same plan for the command `line`."""
     world = terminal.site.world
     url = path if path.endswith("-check") else f"{path}?dry_run=true"
@@ -56,7 +65,7 @@ async def assert_one_plan(terminal, line, path, request, *answers):
     assert json.loads(page.by_id("plan-form")["data-shown"]).items() >= plan["as_shown"].items(), line
     texts = [plan["effect"], *(text for lines in plan["losses"].values() for text in lines)]
     assert all(squeezed(in_words_of(Channel.PAGE, text)) in squeezed(page.text) for text in texts), line
-    if plan["question"]:
+    if plan["question"] and is_asked:
         status, said = await terminal.converse(line, *answers, Answer(plan["question"], "n"))
         assert status == 130, said
         assert all(squeezed(in_words_of(Channel.COMMAND, text)) in squeezed(said) for text in texts), said
@@ -92,6 +101,27 @@ async def test_each_channel_gets_the_same_plan(tmp_path):
         assert status == 130
         assert "CT 111 (wiki)" in said.partition(answers[0].question)[2]
         assert await kinds(terminal) == []
+
+
+async def test_each_channel_gets_the_same_plan_for_a_dead_node(tmp_path):
+    async with after_death(tmp_path, CONTROL) as terminal:
+        world = terminal.site.world
+        host = f"/api/hosts/{(await terminal.read('host show pve1'))['id']}"
+        is_off = {"old_system_is_off": True}
+        await assert_one_plan(
+            terminal, "host rescue pve1 --old-system-is-off", f"{host}/rescue", is_off, is_asked=False
+        )
+        request = is_off | {"keep_root_password": True, "restore_guests": []}
+        await assert_one_plan(
+            terminal, "host replace pve1 --old-system-is-off --keep-root-password", f"{host}/replace", request
+        )
+
+        plan = await world.call("POST", f"{host}/rescue?dry_run=true", is_off)
+        status, said = await terminal.run("host rescue pve1 --old-system-is-off --yes --wait")
+        assert status == 0, said
+        nodes = {guest.vmid: guest.node for guest in world.cluster.read().guests}
+        assert plan["as_shown"]["guests"]
+        assert all(nodes[guest["vmid"]] == guest["target"] for guest in plan["as_shown"]["guests"])
 
 
 async def test_a_profile_is_applied_at_a_terminal_only_after_a_yes(tmp_path):

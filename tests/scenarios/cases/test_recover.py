@@ -1,7 +1,6 @@
 """`provd host recover` leads from a dead node to its guests at home."""
 
 import re
-from contextlib import asynccontextmanager
 from functools import partial
 from operator import itemgetter
 from pathlib import Path
@@ -15,12 +14,12 @@ from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.root_directory import write_file
 from provd.domain.baremetal.power import PowerState
 from provd.recovery.replace.facts import ReplaceRequest
-from scenarios.cases.building import build_case, without_cds
+from scenarios.cases.building import build_case
 from scenarios.cases.case_file import read_case
+from scenarios.cases.dead_node import after_death
 from scenarios.cases.past_operations import kinds
 from scenarios.cases.running_guests import running
 from scenarios.cases.terminal import Terminal
-from scenarios.homelabs.judge import Judge, doubles
 from scenarios.homelabs.owner import Owner
 from scenarios.recovery.faulty_programs import faulty
 from support.daemon.command import Answer
@@ -47,25 +46,6 @@ def case_with(tmp_path, *replacements):
         text = text.replace(old, new)
     (tmp_path / "case.yaml").write_text(text)
     return read_case(tmp_path / "case.yaml")
-
-
-@asynccontextmanager
-async def after_death(tmp_path, case, *, loses_disk=True):
-    """At the end, no data is lost that the forecast has promised."""
-    async with build_case(tmp_path / "lab", case) as site:
-        terminal = Terminal(site)
-        cluster = site.world.cluster
-        await terminal.connect()
-        forecast = await terminal.read(f"recovery check {case.dies}")
-        before = without_cds(cluster.read())
-        await (site.kill() if loses_disk else site.world.power_off(site.machines[case.dies]))
-        promises = forecast["nodes"][0]["scenarios"][0]["guests"]
-        judge = Judge.at_death(before, cluster.read(), site.writes, promises)
-        if loses_disk:
-            site.world.nursery.start_soon(terminal.boot_when_asked, site.machines[case.dies])
-        yield terminal
-        state = without_cds(cluster.read())
-        assert [*doubles(state, cluster.pve), *judge.harm(state), *judge.broken_promises(state)] == []
 
 
 def at_home(terminal):
@@ -387,8 +367,10 @@ async def test_the_dialog_of_the_replacement_keeps_the_confirmation_of_the_rescu
 
         async def is_ticked(**body):
             form = await world.client.post(f"{path}?dry_run=true", json=body, headers={"X-Fragment": "1"})
-            has_tick = 'name="old_system_is_off" checked' in form.raise_for_status().text
-            assert ("root confirmed this for the rescue (<time" in form.text) == has_tick
+            box = re.search(r'<input[^>]* name="old_system_is_off"[^>]*', form.raise_for_status().text)
+            has_tick = bool(box) and " checked" in box[0]
+            assert ("root confirmed for the rescue that it is off (<time" in form.text) == has_tick
+            assert ("data-implied" in form.text) == has_tick
             return has_tick
 
         await world.when(lambda: world.host(host), lambda seen: seen["health"]["silent_since"])
@@ -431,7 +413,7 @@ async def test_the_defaults_of_the_browser_bring_back_a_guest_whose_backup_lacks
         request = {"old_system_is_off": True, "start_as_before": True}
         headers = {"X-Fragment": "form"}
         form = await world.client.post(f"/api{host}/replace?dry_run=true", json=request, headers=headers)
-        assert re.findall(r'name="restore_guests" value="(\d+)" checked', form.text) == ["100"]
+        assert re.findall(r'id="plan-restore_guests-(\d+)"[^>]* checked', form.text) == ["100"]
         assert "no backup or replica of mp0" in form.text
 
         started = await world.call(

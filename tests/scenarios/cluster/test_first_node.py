@@ -11,7 +11,9 @@ from deploy.lab.cluster.services import adopt_standalone_node
 from deploy.lab.machine.machine import Machine
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 from provd.domain.activity import Event
+from provd.domain.lifecycle import State
 from scenarios.cluster.connecting import CONNECTION, access_in
+from scenarios.recovery.faulty_programs import faulty
 from scenarios.recovery.following_advice import follow
 from scenarios.updates.small_clusters import dry_run
 from support.daemon.command import provd
@@ -94,6 +96,9 @@ async def test_an_unknown_machine_gets_no_access_until_the_owner_connects_it(bar
     other = await bare.register(bare.machine(2))
     assert f"connect {machine.ip} --create-cluster" in (await cluster_check(bare, other))["advice"]
 
+    await follow(bare, "host", "edit", "nuc2", "--cluster", "none")
+    assert "cluster" not in (await dry_run(bare, f"/api/hosts/{other['id']}/rebuild"))[1]
+
     status = await follow(bare, "status")
     password = bare.lab.directory / "typed"
     password.write_text(ROOT_PASSWORD)
@@ -111,6 +116,13 @@ async def test_machines_that_are_installed_at_once_stay_standalone(bare: World) 
     cancelled = await bare.rebuild(hosts[2])
     await bare.client.post(f"/api/operations/{cancelled['id']}/cancel")
     await bare.until_over(cancelled)
+    several = await bare.call(
+        "POST", "/api/hosts/rebuild?dry_run=true", {"hosts": [host["id"] for host in hosts]}
+    )
+    said = [" ".join(check["message"] for check in host["checks"]) for host in several["hosts"]]
+    assert ["provd manages" in text for text in said] == [False, True, False]
+    steps = several["hosts"][1]["steps"]
+    assert "Connect provd to the node" in steps
     operations = [await bare.rebuild(host) for host in hosts]
     for machine in machines:
         bare.power_on(machine)
@@ -121,5 +133,23 @@ async def test_machines_that_are_installed_at_once_stay_standalone(bare: World) 
     assert [node["name"] for node in cluster["members"]] == ["nuc2"]
 
     login = {"address": machines[1].ip, "fingerprint": allow_login(bare, machines[1], "nuc2")}
-    await bare.call("POST", CONNECTION, login | {"password": ROOT_PASSWORD}, expect=201)
+    refusal = await bare.call("POST", CONNECTION, login | {"password": ROOT_PASSWORD}, expect=409)
+    assert "Disconnect it first" in refusal["detail"]
+
+    refusal = await bare.call("DELETE", f"/api/hosts/{hosts[1]['id']}?cluster=keep", expect=409)
+    await follow(bare, *advised(refusal["detail"]), "--yes")
     assert "provd@pve" not in access_in(bare)[0]
+    await follow(bare, "host", "remove", "nuc2", "--yes")
+
+
+async def test_a_repair_connects_the_trusted_first_node(bare: World) -> None:
+    machine = bare.machine(1)
+    host = await bare.register(machine, serial=None)
+    operation = await bare.rebuild(host, trust_first_machine=True)
+    bare.power_on(machine)
+    await bare.hold_at(machine, host, State.INSTALLED)
+    with faulty(machine.root, "pvecm", "updatecerts*", "exit 1"):
+        bare.release()
+        assert (await bare.until_over(operation))["outcome"] == "failed"
+    await follow(bare, "host", "repair", "nuc1", "--wait")
+    assert (await bare.call("POST", "/api/cluster"))["standalone"] is True

@@ -267,9 +267,10 @@ async def test_dialogs_ask_for_no_password_with_token_and_key(tmp_path: Path) ->
         world.configure(lambda document: document["credentials"].pop("cluster_password_file", None))
         await world.start()
         host = await world.register(world.machine(1))
-        for path, dialog in (("/", "bulk-form"), (f"/hosts/{host['id']}", "rebuild-form")):
-            page = (await world.client.get(path)).text
-            assert dialog in page
+        for path, request in (("rebuild", {"hosts": [host["id"]]}), (f"{host['id']}/rebuild", {})):
+            url = f"/api/hosts/{path}?dry_run=true"
+            page = (await world.client.post(url, json=request, headers={"X-Fragment": "plan"})).text
+            assert "plan-form" in page
             assert "cluster_password" not in page
 
 

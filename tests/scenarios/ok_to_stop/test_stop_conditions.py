@@ -74,7 +74,7 @@ async def test_an_override_of_an_unreadable_cluster_names_the_last_known_guests(
         await world.start()
         path = f"/api/hosts/{host['id']}"
         dialog = await world.client.post(f"{path}/rebuild?dry_run=true", headers={"X-Fragment": "form"})
-        assert 'id="rebuild-give-up"' in dialog.text
+        assert "Discard them, losing local disks" in dialog.text
         assert not (await world.call("POST", f"{path}/rebuild?dry_run=true"))["overridable"]
         reports = [
             await world.call("POST", f"{path}/rebuild?dry_run=true", {"drain": False}),

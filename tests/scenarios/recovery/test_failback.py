@@ -91,7 +91,7 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
         assert [(job.id, job.target, job.disable) for job in state.replication] == [("103-0", "pve2", False)]
 
         dialog = await world.client.post(f"{HOST}/return?dry_run=true", json={}, headers={"X-Fragment": "1"})
-        [old_root] = re.findall(rf'name="use_old" value="({ROOT}\d+)"', dialog.text)
+        [old_root] = re.findall(rf'"use_old": \["({ROOT}\d+)"', dialog.text)
         listed = await follow((await alerts(world))["old_volumes"])
         await follow(re.search(f"provd .* --use-old {DISK}", listed)[0] + " -y --wait")
         assert data(world, 103) == {"scsi0": "newer", "unused0": f"data of {DISK}"}

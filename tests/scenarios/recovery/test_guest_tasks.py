@@ -92,7 +92,7 @@ async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
         dialog = await world.client.post(
             "/api/hosts/1/replace?dry_run=true", json={}, headers={"X-Fragment": "1"}
         )
-        assert "Its configuration was backed up" in dialog.text
+        assert "with configuration backup" in dialog.text
         assert "DEADDISK1" not in str(plan["checks"])
         assert [volume["in_backup"] for volume in plan["guests"][2]["volumes"]] == [True, False]
         operation = await world.call("POST", "/api/hosts/1/replace", {"old_system_is_off": True}, expect=202)

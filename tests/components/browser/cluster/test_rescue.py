@@ -106,6 +106,14 @@ def test_the_alarm_leads_to_a_plan_that_the_owner_changes_and_confirms(tmp_path,
         page.goto("/hosts/1#answer")
         expect(page.locator("#answer-file > *")).to_be_visible()
 
+        page.locator("#open-replace").click()
+        expect(word).to_be_checked()
+        dialog.get_by_label("To erase, type pve2").fill("pve2")
+        with page.expect_request("**/replace?rescue=*") as start:
+            go.click()
+        assert "old_system_is_off" not in start.value.post_data_json
+        page.wait_for_url("**/ops/3")
+
 
 def test_the_page_keeps_and_later_deletes_the_old_data_of_a_guest_that_ha_has_started(
     tmp_path, visit, screenshots

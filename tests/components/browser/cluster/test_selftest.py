@@ -8,6 +8,7 @@ from scenarios.selftest.bench import MIRROR, Bench
 from support.browser.homelab import open_homelab
 from support.browser.live import compare
 from support.browser.pages import open_page
+from support.browser.plans import try_each_control
 
 
 async def start(world):
@@ -16,7 +17,11 @@ async def start(world):
     return bench
 
 
-def test_a_failed_test_keeps_its_machine_and_the_next_one_passes(tmp_path, visit, screenshots):
+def test_a_failed_test_keeps_its_machine_and_the_next_one_passes(
+    tmp_path, visit, screenshots, browser_errors
+):
+    browser_errors.announce("status of 418")
+    browser_errors.tolerate("status of 422")
     with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         bench = lab.do(partial(start, lab.world))
         page = visit(lab)
@@ -51,3 +56,4 @@ def test_a_failed_test_keeps_its_machine_and_the_next_one_passes(tmp_path, visit
         expect(page.locator("#images a")).to_have_attribute("href", "/ops/2")
         expect(page.locator("#selftests li")).to_have_count(2)
         screenshots.observe(page, "images-with-tests")
+        assert try_each_control(page, lab, page.locator("#open-selftest").click) >= {"like", "image", "vlan"}

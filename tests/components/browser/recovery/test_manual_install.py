@@ -45,6 +45,7 @@ def test_the_sheet_comes_first_and_the_password_follows_the_fingerprint(
         expect(dialog.locator("#onto-problem")).to_be_visible()
         log_in(dialog, manual_install["password"])
         expect(dialog.locator('[data-check="fresh system"]')).to_have_count(1)
+        assert manual_install["password"] not in page.content()
         dialog.get_by_label("is off, and stays off").check()
         dialog.get_by_role("button", name="Replace", exact=True).click()
         page.wait_for_url("**/ops/1")

@@ -5,9 +5,11 @@ from datetime import timedelta
 from unittest.mock import AsyncMock
 
 import pytest
+import trio
 
 from deploy.lab.homelab import free_port
 from package.web.page_lab import HASH, TYPES, Page, app_of, get, html
+from provd.admin import parts as admin_parts
 from provd.admin.doctor import addresses
 from provd.admin.doctor import checks as doctor_checks
 from provd.admin.settings.layers import load_settings
@@ -79,7 +81,8 @@ async def agreed_blockers(parts):
     for name, *verdict in listed:
         if other_name := doctor_checks.NAMES.get(name):
             rows = [row for row in doctor if row[0] == other_name]
-            rows.remove((other_name, *verdict))
+            if verdict[0] != "ok" or all(row[1] == "ok" for row in rows):  # A finding replaces an OK.
+                rows.remove((other_name, *verdict))
             assert not {row[1] for row in rows} & {"ok", "blocked"}
     blockers = [row for row in listed if row[1] == "blocked"]
     assert set(blockers) <= set(verdicts((await read(parts, "/api/status"))["problems"]))
@@ -119,6 +122,19 @@ async def test_a_node_that_is_down(tmp_path):
         cluster = await run(parts, "/api/cluster")
         assert cluster["healthy"] is False
         assert cluster["checks"][0]["message"] == blockers["Cluster"]
+
+
+async def test_a_cluster_that_does_not_answer_in_time_is_not_ok(tmp_path, monkeypatch):
+    node = f'proxmox: {{existing_node: 127.0.0.1, join_fingerprint: "{FINGERPRINT}", api_port: 1}}\n'
+    monkeypatch.setattr(admin_parts, "REMOTE", 1.1)
+
+    async def hang(*_, **__):
+        await trio.sleep_forever()
+
+    monkeypatch.setattr(monitor.ClusterMonitor, "examine", hang)
+    async with installation(tmp_path, PASSWORD + NO_PXE + node) as parts:
+        report = await run(parts, "/api/doctor")
+        assert [row[1] for row in verdicts(report["checks"]) if row[0] == "cluster"] == ["blocked"]
 
 
 async def test_the_doctor_compares_the_clock_before_the_first_login(tmp_path, monkeypatch):

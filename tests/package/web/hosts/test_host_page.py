@@ -1,7 +1,6 @@
 """The page of a host: state, actions, and the last installation."""
 
 import json
-from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
 from ipaddress import ip_address, ip_interface
 from pathlib import Path
@@ -15,7 +14,7 @@ from package.web.page_lab import EVIL, TYPES, Page, active, end, get, host_in, h
 from package.web.stored_cluster import open_cluster, see
 from provd.domain.activity import Level, NewActivity
 from provd.domain.baremetal.hardware import Disk, Hardware, Link
-from provd.domain.checks import Result
+from provd.domain.checks import Check, Result
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
 from provd.domain.hosts import Discovery, HostId, HostOptions, Mac, OperationId, StaticAddress
@@ -23,13 +22,14 @@ from provd.domain.lifecycle import Fact, State
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
+from provd.provisioning.preflight.plan import check_views, plan_view
 from provd.status.waits import delay_of
 from provd.store import hosts, operations
 from provd.store.baremetal import hardware
 from provd.store.database import timestamp
 from provd.store.host_changes import Change
 from provd.web.app import create_app
-from provd.web.hosts.host import note_of, rebuild_dialog
+from provd.web.hosts.host import note_of
 from provd.web.hosts.host_status import StatusFacts, blocked_actions, status_line
 from provd.web.json_views import rfc3339
 from provd.web.rendering import RECENT, duration, environment
@@ -267,67 +267,34 @@ async def test_the_rebuild_dialog_waits_for_the_checks(parts: Parts) -> None:
     """The button is disabled until they are complete."""
     host = await register(parts, "pve1")
     page = Page(await html(parts, f"/hosts/{host.id}"))
-    assert page.by_id("verdict")["role"] == "status"
-    assert {"disabled", "data-blocked"} <= page.by_id("rebuild-go").keys()
-    assert not {"rebuild-hostname", "rebuild-force", "rebuild-drain"} & set(page.all("id"))
-
-
-def a_check(result: Result, name: str) -> Mapping[str, object]:
-    return {
-        "name": name,
-        "result": result,
-        "message": f"about {name}",
-        "evidence": "",
-        "advice": "",
-        "note": False,
-    }
+    assert page.by_id("plan-verdict")["role"] == "status"
+    assert {"disabled", "data-blocked"} <= page.by_id("plan-go").keys()
+    assert "data-start" not in page.by_id("plan-form")
 
 
 @pytest.mark.parametrize(
-    ("verdict", "overridable", "typed"),
+    ("results", "is_final", "can_start"),
     [
-        ("ok", False, "hostname"),
-        ("warning", False, "hostname"),
-        ("blocked", True, "force"),
-        ("blocked", False, None),
+        ([Result.OK], False, True),
+        ([Result.OK, Result.WARNING], False, True),
+        (list(Result), False, True),
+        (list(Result), True, False),
     ],
 )
-async def test_the_checks_decide_what_to_confirm(
-    parts: Parts, verdict: str, overridable: bool, typed: str | None
-) -> None:
-    """The hostname confirms or, if possible, overrides. Blocking checks come first."""
-    host = await register(parts, "pve1")
-    preflight = {
-        "verdict": verdict,
-        "overridable": overridable,
-        "message": verdict,
-        "disks": ["/dev/sda"],
-        "serials": [],
-        "plan": [],
-        "steps": [],
-        "forecast": None,
-        "drain": False,
-        "member": False,
-        "guests": [],
-        "given_up": [],
-        "sitting_out": [],
-        "only_node": False,
-        "untested": [],
-        "root_password": {"message": "It gets a new one.", "can_keep": False, "is_kept": False},
-        "accept_untested": [],
-        "checks": [a_check(result, result.name) for result in Result],
-    }
-    context = rebuild_dialog(parts, host, preflight)
-    page = Page(environment().get_template("hosts/rebuild-form.html").render(**context))
-    assert "of pve1 will be lost: /dev/sda" in page.text
-    assert page.all("data-check") == [result.name for result in Result]
-    assert ("disabled" in page.by_id("rebuild-go")) == (typed is None)
-    fields = [name for name in page.all("name") if name != "cluster_password"]
-    assert [name for name in fields if name != "where"] == [
-        "trust_first_machine",
-        "test_minutes",
-        *([typed] if typed else []),
+def test_the_checks_decide_what_to_confirm(results, is_final, can_start) -> None:
+    """The hostname confirms, and each check that blocks needs a tick. Blocking checks come first."""
+    checks = [
+        Check(result.name, result, f"about {result}", advice="Look.", final=is_final) for result in results
     ]
+    plan = plan_view(check_views(checks), "", override={"force": "pve1"})
+    form = {"title": "Rebuild?", "button": "Erase", "start": "POST /", "typed": "pve1"}
+    page = Page(environment().get_template("plans/plan.html").render(plan=plan, **form))
+    assert page.all("data-check") == [result.name for result in Result if result in results]
+    assert ("disabled" not in page.by_id("plan-go")) == can_start == ("To erase, type pve1" in page.text)
+    overrides = can_start and Result.BLOCKED in results
+    ticks = [name for name in page.all("id") if name.startswith("plan-override-")]
+    assert len(ticks) == 2 * overrides
+    assert ("force" in page.by_id("plan-form").get("data-shown", "")) == overrides
 
 
 async def test_the_api_sends_the_checks_as_a_form(parts: Parts) -> None:
@@ -336,7 +303,7 @@ async def test_the_api_sends_the_checks_as_a_form(parts: Parts) -> None:
     client = create_app(parts).test_client()
     path = f"/api/hosts/{host.id}/rebuild?dry_run=true"
     form = await client.post(path, json={}, headers={"X-Fragment": "part"})
-    assert Page(await form.get_data(as_text=True)).elements[0][1]["id"] == "rebuild-form"
+    assert Page(await form.get_data(as_text=True)).elements[0][1]["id"] == "plan-form"
     assert (await client.post(path, json={})).content_type == "application/json"
 
 
@@ -523,7 +490,11 @@ async def test_the_operations_follow_the_status_and_the_earlier_ones_are_folded(
 async def test_the_menu_hides_what_does_not_apply(tmp_path: Path) -> None:
     async def hidden_entries(host_id: int) -> set[str]:
         buttons = (attributes for _, attributes in Page(await html(parts, f"/hosts/{host_id}")).elements)
-        return {button["id"] for button in buttons if "data-opens" in button and "hidden" in button}
+        return {
+            button["id"]
+            for button in buttons
+            if {"data-opens", "data-plan"} & button.keys() and "hidden" in button
+        }
 
     async with open_cluster(tmp_path, 3) as parts:
         await see(parts, dead=["pve3"])

@@ -42,6 +42,13 @@ def reached(facts: RebuildFacts) -> Check:
         case NoAnswer(reason) if facts.restoration.is_last_node:
             advice = f"If it does not work, switch it off, and run `provd host replace {facts.name}`."
             return impossible("cluster", f"No node answers that {facts.name} could join.", reason, advice)
+        case NoAnswer(reason) if facts.first_node is not None and facts.first_node.id == facts.host.id:
+            return unknown(
+                "cluster",
+                f"{facts.name} does not respond: {reason}. A rebuild would not restore its configuration "
+                "backup.",
+                advice=f"If it is dead, run `provd host recover {facts.name}`, which restores that backup.",
+            )
         case NoAnswer(reason):
             return unknown(
                 "cluster",
@@ -74,7 +81,7 @@ def reached(facts: RebuildFacts) -> Check:
 def _of_first_node(facts: RebuildFacts) -> Check:
     """Announce that provd manages its first node, or say how it can if it does not know the machine."""
     name = facts.name
-    if facts.confirms_new_machines and not (facts.is_machine_confirmed or facts.choices.vouches_for_machine):
+    if not facts.becomes_single_node:
         return warning(
             "cluster",
             f"provd does not know the machine of {name}, so it installs it, but does not manage it yet.",
@@ -84,9 +91,10 @@ def _of_first_node(facts: RebuildFacts) -> Check:
     is_chosen = facts.profile.repositories or facts.profile.subscription_key
     return warning(
         "cluster",
-        f"provd manages {name} as a standalone node, and keeps an SSH key and an API token there."
+        f"provd manages {name} as a standalone node, and keeps an SSH key and an API token there. It backs "
+        "up its configuration and looks for updates each day. Its accounts can sign in to provd."
         + ("" if is_chosen else " It gets the repository no-subscription, unless its profile names another."),
-        advice="To install it without provd's access, give it the option `cluster: none`.",
+        advice=f"To install it without provd's access, first run `provd host edit {name} --cluster none`.",
     )
 
 
@@ -100,7 +108,7 @@ def _of_further_node(facts: RebuildFacts, first: Host) -> Check:
         "cluster",
         f"{first.hostname} is in no cluster, so {facts.name} stays standalone, and provd does not manage it.",
         advice=f"To manage both, run `{command}` once {first.hostname} is ready, and install {facts.name} "
-        "after that. To keep it standalone, give it the option `cluster: none`.",
+        f"after that. To keep it standalone, run `provd host edit {facts.name} --cluster none`.",
     )
 
 
