@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 from functools import partial
 
-import trio
 from attrs import frozen
 
 from provd.admin.doctor.addresses import check_node
@@ -20,7 +19,7 @@ from provd.admin.upgrade import Conversions
 from provd.baremetal.parts import BaremetalParts
 from provd.cluster.monitor import ClusterMonitor
 from provd.cluster.parts import ClusterParts
-from provd.domain.checks import Check, Result, blocked
+from provd.domain.checks import Check, Result
 from provd.host_os.config_backup.storage.stored_files import ConfigBackupFiles
 from provd.monitoring.notifications.notifier import Notifier
 from provd.monitoring.parts import MonitoringParts
@@ -109,11 +108,7 @@ async def _update_cluster(monitor: ClusterMonitor, proxmox: ProxmoxParts) -> Seq
     """
     if not proxmox.access.exists:
         return ()
-    with trio.move_on_after(REMOTE - 1) as deadline:
-        report = await monitor.examine(is_routine=True)
-    if deadline.cancelled_caught:
-        advice = "Check the nodes and their network. `provd cluster check` waits longer."
-        return [blocked("Cluster", f"The cluster did not respond in {REMOTE - 1:.0f} s.", advice=advice)]
+    report = await monitor.examine(is_routine=True)
     if report.worst is not None or proxmox.connection.remembered():
         return ()
     _, *clock = await check_node(proxmox.access.section, now())

@@ -111,7 +111,8 @@ class Draft[Plan: views.OperationPlanView]:
                 print_json(as_json(self.plan))
             self.show()
             if flags.dry_run:
-                click.echo(f"{self.plan['effect']}\n{self.plan['message']}".strip(), err=True)
+                lines = self.plan["effect"], self.plan["message"], "This was a dry run: nothing has started."
+                click.echo("\n".join(filter(None, lines)), err=True)
                 return None
             self.confirm()
             try:

@@ -43,15 +43,13 @@ class Sequencer:
     def registry(self) -> Registry:
         return self.services[Registry]
 
-    def plan(
-        self, kind: Kind, host: Host, options: OperationOptions, *, joins: bool = False
-    ) -> list[StepRow]:
+    def plan(self, kind: Kind, host: Host, options: OperationOptions, **foreseen: bool) -> list[StepRow]:
         """Return the steps that an operation of this kind would have if it started now.
 
-        `joins`: the host gets a cluster or a connection that only its start saves.
+        `foreseen` are fields of the `Situation` that only its start would change.
         """
         situation = self.services.store.read(lambda db: self._situation(db, host, options))
-        situation = evolve(situation, joins=situation.joins or joins)
+        situation = evolve(situation, **foreseen)  # type: ignore[arg-type]
         return [row for row in self.registry.kinds[kind].plan(situation) if row.planned]
 
     def rows(self, operation: Operation) -> list[StepRow]:

@@ -122,7 +122,7 @@ function fieldNamed(form, path) {
     ?? fields.find(({ name, dataset }) => path.endsWith(`.${name}`) || path.endsWith(`.${dataset.alias}`));
 }
 
-const canExplain = (field) => field?.matches("input:not([type=checkbox], [type=radio], [type=hidden]), select, textarea");
+const canExplain = (field) => field?.matches("input:not([type=checkbox], [type=radio], [type=hidden], [hidden]), select, textarea");
 
 export function showProblem(form, problem) {
   if (!(problem instanceof Problem)) return say(form, "This page has an error. Reload it.");

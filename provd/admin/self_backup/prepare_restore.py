@@ -138,7 +138,8 @@ class UnpackedBackup:
             if own.token is not None:
                 access.set_token(db, own.token)
         elif connected is not None and connected.address and connected.fingerprint and own.token:
-            access.plan(db, connected.name, None, own.key)
+            row = created_cluster.get(db)
+            access.plan(db, connected.name, row.single_node if row and not connected.name else None, own.key)
             access.set_created(db, connected.address, connected.fingerprint, own.token)
         elif seed and token is not None:
             row = created_cluster.get(db)

@@ -25,7 +25,7 @@ from provd.provisioning.hosts.server_type import with_type
 from provd.proxmox.access import ClusterAccess
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.baremetal import boot_once, identities
-from provd.store.cluster import node_machines
+from provd.store.cluster import created_cluster, node_machines
 from provd.store.database import Db
 from provd.store.host_changes import AppState, Change
 from provd.store.host_os import config_backup
@@ -123,6 +123,8 @@ class HostEditor:
         if new.mac != old.mac and boot_once.find(db, old.id) is not None:
             raise Invalid(f"{old.hostname} waits to boot a tool: cancel that first", "mac")
         leaves = self.server_types.is_standalone(new) and not self.server_types.is_standalone(old)
+        if leaves and (reason := created_cluster.why_needed(db, old)):
+            raise Conflict(reason)
         if leaves and self.access.joins(old) and _node_named_like(old, nodes) is not None:
             raise Invalid(
                 f"{old.hostname} is in the cluster, and would be standalone after this change. "

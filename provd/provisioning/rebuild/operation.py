@@ -43,8 +43,8 @@ from provd.store.updates import pending
 from provd.system.installation import own_command
 
 
-def _plan_single_node(services: Services, change: Change, host: Host, options: RebuildOptions) -> None:
-    """Plan a cluster without a name if the host is provd's first node, so that provd gets access to it.
+def _choose_first_node(services: Services, change: Change, host: Host, options: RebuildOptions) -> None:
+    """Plan provd's access to the host if it is the first node.
 
     A machine that would have to wait for a confirmation is installed without that access.
     """
@@ -52,8 +52,13 @@ def _plan_single_node(services: Services, change: Change, host: Host, options: R
     is_trusted = options.trust_first_machine or services.config.identity is not NewMachines.CONFIRM
     is_first = created_cluster.get(db) is None and services.access.first_node(db, host) == host
     if is_first and (is_trusted or identities.get(db, host.id).confirmed):
-        services.access.plan(db, "", host.id)
-        created_cluster.set_subscription(db, False)
+        plan_single_node(services, change, host)
+
+
+def plan_single_node(services: Services, change: Change, host: Host) -> None:
+    """Plan a cluster without a name, so that provd gets access to this host."""
+    services.access.plan(change.db, "", host.id)
+    created_cluster.set_subscription(change.db, False)
 
 
 def _fail(services: Services, change: Change, host: Host, operation: Operation) -> None:
@@ -274,7 +279,7 @@ def choose_image(change: Change, host: Host, operation: Operation, product: Prod
 REBUILD = Definition(
     phases=sequence.REBUILD,
     options=RebuildOptions,
-    before_plan=_plan_single_node,
+    before_plan=_choose_first_node,
     on_start=_start,
     on_run=_require_key_and_image,
     on_resume=_resume,

@@ -12,20 +12,29 @@ from provd.operations.step import Situation, Step
 from provd.provisioning.manual_install.adapt_steps import ADAPT
 from provd.provisioning.manual_install.steps import TAKE_OVER
 from provd.provisioning.rebuild import sequence
-from provd.provisioning.rebuild.operation import REBUILD
+from provd.provisioning.rebuild.operation import REBUILD, plan_single_node
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.sequence import in_state
 from provd.provisioning.rebuild.steps import join, offline_install, set_up, start_infrastructure
-from provd.store.baremetal import identities
-from provd.store.cluster import rejoins
+from provd.proxmox.access import ClusterAccess
+from provd.store import steps
+from provd.store.cluster import created_cluster, rejoins
+from provd.store.database import Db, now
 from provd.store.host_changes import Change
 from provd.store.host_os import data_pools
 
 
+def connects_single_node(db: Db, access: ClusterAccess, host: Host) -> bool:
+    """Whether the failed installation was to give provd its single node, and a retry still can."""
+    retry = rejoins.of(db, host.id, now())
+    left = steps.not_done(db, retry.operation_id) if retry is not None else ()
+    has_no_cluster = created_cluster.get(db) is None and access.first_node(db, host) is not None
+    return has_no_cluster and any(row.name == join.JOIN.name for row in left)
+
+
 def _plan(services: Services, change: Change, host: Host, options: RebuildOptions) -> None:
-    """Decide the steps as the failed installation did, which may have trusted the first machine."""
-    trusts = identities.get(change.db, host.id).trusts_first
-    REBUILD.before_plan(services, change, host, evolve(options, trust_first_machine=trusts))
+    if connects_single_node(change.db, services.access, host):
+        plan_single_node(services, change, host)
 
 
 def _start(

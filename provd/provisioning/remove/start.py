@@ -5,6 +5,7 @@ the host is powered off at the end. Without it, the operator powers it off, and 
 sees it offline.
 """
 
+from collections.abc import Collection
 from contextlib import suppress
 
 import trio
@@ -23,6 +24,7 @@ from provd.operations.runner import Operations
 from provd.provisioning.needs_live_system import LiveImages
 from provd.provisioning.preflight.checks.joining.membership import other_node
 from provd.provisioning.preflight.collect import Preflight
+from provd.provisioning.preflight.run import raise_if_grown
 from provd.provisioning.wipe.disks import known_disks
 from provd.provisioning.wipe.options import WipeOptions
 from provd.proxmox.connection import ClusterConnection
@@ -52,12 +54,23 @@ class DecommissionStarter:
             return await self.find_node(host) is not None
         return any(node.name.lower() == host.hostname.lower() for node in self._connection.remembered())
 
-    async def start(self, host_id: HostId, password: Secret | None, by: str, *, wipe: bool) -> Operation:
+    async def start(
+        self,
+        host_id: HostId,
+        password: Secret | None,
+        by: str,
+        *,
+        wipe: bool,
+        shown_losses: Collection[str] | None = None,
+    ) -> Operation:
         """Run the checks, and start the operation that removes the host from the cluster and from provd.
 
-        With `wipe`, it also erases all disks. Raises like `check`, and `Conflict` if the host is busy.
+        With `wipe`, it also erases all disks. Raises like `check`, `OutdatedPlan`, and `Conflict` if the host
+        is busy.
         """
-        options, _ = await self.check(self._app_state.host(host_id), password, wipe=wipe)
+        host = self._app_state.host(host_id)
+        options, survey = await self.check(host, password, wipe=wipe)
+        raise_if_grown(losses_of(host, options, survey), shown_losses)
         operation = await self._operations.start(host_id, Kind.DECOMMISSION, by, options)
         if password is not None:
             self._passwords.give(operation.id, password)
@@ -117,6 +130,26 @@ class DecommissionStarter:
         client = await self._connection.api_client(password, avoid={host.hostname})
         cluster = await read_cluster(client)
         return cluster.node(host.hostname) if cluster is not None else None
+
+
+def guests_of(options: OperationOptions, survey: Survey | None) -> dict[str, str]:
+    """Return the label of each guest of the node that leaves, by its ID and name."""
+    node = options.cluster_node
+    if node is None or survey is None:
+        return {}
+    if survey.guests is None:
+        return dict.fromkeys(["All guests that provd could not read"], "All guests that provd could not read")
+    return {guest.id_and_name: guest.label for guest in survey.guests if guest.node == node.name}
+
+
+def losses_of(host: Host, options: OperationOptions, survey: Survey | None) -> list[str]:
+    """Return a line for each guest that a checked removal leaves behind, and each disk that it erases."""
+    guests = guests_of(options, survey).values() if options.guests is Guests.STAY else ()
+    disks = options.disks if isinstance(options, WipeOptions) else ()
+    return [
+        *(f"{host.hostname} discards {label}" for label in guests),
+        *(f"{host.hostname} loses: {disk.described}" for disk in disks),
+    ]
 
 
 def _check_machine(host: Host, lookup: Lookup, *, wipe: bool) -> None:

@@ -30,10 +30,8 @@ from provd.store.host_changes import Change
 from provd.store.recovery import discarded_old_data
 
 
-def _start(
-    services: Services, change: Change, host: Host, operation: Operation, options: RescueOptions
-) -> None:
-    """Validate the guest orders when the operation starts, and store them with their initial progress.
+def check_orders(db: Db, host: Host, options: RescueOptions) -> list[GuestOrder]:
+    """Return the orders whose guests do not run already.
 
     Raises `Invalid` for empty or duplicate orders. Raises `Conflict` if an action is not possible, or if
     another rescue is still restoring onto the target.
@@ -42,8 +40,8 @@ def _start(
     is_empty = not (orders.guests or orders.lower_expected_votes or orders.keep_old_data or options.discarded)
     if is_empty or len({order.vmid for order in orders.guests}) < len(orders.guests):
         raise Invalid("name at least one guest, and each only once", "guests")
-    findings = {task.vmid: task.finding for task in guest_orders.of(change.db, host.id)}
-    receiving = guest_progress.receiving(change.db)
+    findings = {task.vmid: task.finding for task in guest_orders.of(db, host.id)}
+    receiving = guest_progress.receiving(db)
     running = {guest.vmid for guest in options.already_running}
     pending = [order for order in orders.guests if order.vmid not in running]
     for order in pending:
@@ -52,8 +50,17 @@ def _start(
         elif order.action is GuestAction.RESTORE and order.target.lower() in receiving:
             raise Conflict(
                 f"another rescue still fills {order.target}, so its free space is unknown. Wait for its end, "
-                f"or choose another node for {known_guests.label(change.db, order.vmid)}"
+                f"or choose another node for {known_guests.label(db, order.vmid)}"
             )
+    return pending
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: RescueOptions
+) -> None:
+    """Check the guest orders when the operation starts, and store them with their initial progress."""
+    orders = options.orders
+    pending = check_orders(change.db, host, options)
     guest_orders.put_orders(change.db, operation.id, orders)
     discarded_old_data.forget(change.db, host.id, orders.keep_old_data)
     discarded_old_data.add(change.db, host.id, options.discarded)

@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 from provd.cluster.guests.task_list import known_guests, record
 from provd.domain.checks import impossible
-from provd.domain.errors import ClusterFailed, Conflict, SshFailed
+from provd.domain.errors import ClusterFailed, Conflict, Invalid, SshFailed
 from provd.domain.guests.guest_orders import GuestAction, GuestOrders
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.hosts import Host, HostId
@@ -21,6 +21,7 @@ from provd.recovery.rescue.collect import RescueReader
 from provd.recovery.rescue.decide import decide
 from provd.recovery.rescue.explain import UNCONFIRMED
 from provd.recovery.rescue.facts import RescueFacts
+from provd.recovery.rescue.operation import check_orders
 from provd.recovery.rescue.options import RescueOptions
 from provd.store import hosts, operations
 from provd.store.guests import guest_orders
@@ -104,6 +105,15 @@ class Rescues:
                 planned[order.vmid], start=order.start or order.action is not GuestAction.RESTORE
             )
         return await self._start(host_id, facts, plan, evolve(orders, guests=(*planned.values(), *plain)), by)
+
+    async def check_orders(self, host: Host, orders: GuestOrders) -> None:
+        """Raise as `order` would, and start nothing. A guest that goes to another node needs `plan`."""
+        if any(order.target or order.action is GuestAction.RESCUE for order in orders.guests):
+            raise Invalid("for guests that go to another node, use the dry run of a rescue", "guests")
+        options = RescueOptions(orders=orders, already_running=await self._already_running(host.id, orders))
+        if busy := self.app_state.store.read(lambda db: operations.busy(db, host)):
+            raise Conflict(busy)
+        self.app_state.store.read(lambda db: check_orders(db, host, options))
 
     async def _already_running(self, host_id: HostId, orders: GuestOrders) -> tuple[GuestProgress, ...]:
         """Find the guests to start that are not on the list, and that their node reports as running."""

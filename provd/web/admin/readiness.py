@@ -223,7 +223,10 @@ def cluster(parts: Parts) -> Check:
     seen = last.survey.cluster if last is not None and last.survey is not None else None
     if seen is None:
         return unknown("Cluster", f"{node} has not been checked yet.", advice="Check it on the page Cluster.")
-    return ok("Cluster", f"{seen.name}: {len(seen.nodes)} nodes, quorate.")
+    if seen.is_standalone:
+        return ok("Cluster", f"{seen.nodes[0].name} is a standalone node.")
+    quorum = "quorate" if seen.quorate else "no quorum"  # An operation can have taken a node away.
+    return ok("Cluster", f"{seen.name}: {len(seen.nodes)} nodes, {quorum}.")
 
 
 def inventory(parts: Parts) -> Check:

@@ -46,7 +46,6 @@ from provd.web.json_views import (
     sighting_views,
 )
 from provd.web.plans import started
-from provd.web.provisioning.remove import RemovalCheckRequest, require_as_shown
 
 HOSTS = 200
 """Default number of hosts in a list."""
@@ -231,15 +230,10 @@ def blueprint(parts: Parts) -> Blueprint:
             if wipe not in (None, host.hostname):
                 raise Invalid(f"must be the name of the host, {host.hostname}", "wipe")
             await check_password(parts, host_id, body.cluster_password)
-            password = body.cluster_password
-            erases = wipe is not None
-            if body.shown_losses is not None:
-                request = RemovalCheckRequest(cluster_password=password, wipe=erases)
-                await require_as_shown(parts, host, request, body.shown_losses)
-            return started(
-                parts,
-                await parts.provisioning.decommission_starter.start(host.id, password, g.actor, wipe=erases),
+            operation = await parts.provisioning.decommission_starter.start(
+                host.id, body.cluster_password, g.actor, wipe=wipe is not None, shown_losses=body.shown_losses
             )
+            return started(parts, operation)
         if wipe is not None:
             raise Invalid(
                 "needs cluster=remove. To erase the disks of another host, start a disk erasure", "wipe"

@@ -12,6 +12,7 @@ from provd.parts import Parts
 from provd.provisioning.preflight.choices import password_choice
 from provd.provisioning.preflight.plan import OperationPlanView, plan_view
 from provd.provisioning.preflight.view import uses_for_pools
+from provd.provisioning.rebuild.rejoin import connects_single_node
 from provd.provisioning.rebuild.steps import set_up
 from provd.recovery.repair.label import repair_label
 from provd.recovery.repair.options import RepairOptions
@@ -82,10 +83,12 @@ async def _plan(parts: Parts, host: Host, stopped: LeftoverList) -> OperationPla
     resolves = [step["message"] for step in stopped["leftovers"]]
     disks: list[str] = []
     if joins:
-        join = (
-            f"joins {name} to the cluster, and finishes its setup" if parts.proxmox.access.joins(host) else ""
-        )
-        resolves.insert(0, f"This {join or f'finishes the setup of {name}'}.")
+        if parts.store.read(lambda db: connects_single_node(db, parts.proxmox.access, host)):
+            resolves.insert(0, f"This connects provd to {name}, and finishes its setup.")
+        elif parts.proxmox.access.joins(host) and parts.proxmox.access.single_node is None:
+            resolves.insert(0, f"This joins {name} to the cluster, and finishes its setup.")
+        else:
+            resolves.insert(0, f"This finishes the setup of {name}.")
     elif host.state is State.FAILED:
         resolves.append("Its rebuild has failed. provd verifies its old system, and marks it as ready.")
     elif any(

@@ -214,6 +214,7 @@ def _plan(parts: Parts, request: InstallRequest, checked: InstallCheck) -> Insta
     machine = checked.inspection.machine
     assert machine is not None
     confirms = {"Machine": [f"{machine.described}. This confirms it as yours."]}
+    confirms |= {"Network": [network.message]} if network and request.network_like else {}
     pinned = {field: plan["as_shown"].get(field, []) for field in ("pool_disks", "shown_losses")}
     return {
         **plan,
@@ -225,6 +226,7 @@ def _plan(parts: Parts, request: InstallRequest, checked: InstallCheck) -> Insta
             *([_network_choice(network, request)] if network else ()),
             *(consent for consent in plan["choices"] if consent["field"] == "accept_untested"),
         ],
+        "still_blocked": [name for name in plan["still_blocked"] if name != "links" or not network],
         "overridable": plan["overridable"] and not request.new_cluster,
         "override": {
             field: value

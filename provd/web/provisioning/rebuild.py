@@ -65,8 +65,11 @@ class RebuildsRequest:
 def rebuild_plan(parts: Parts, request: RebuildRequest, checked: Checked) -> PreflightView:
     """Return the plan for the installation of a host, in whichever way that is requested."""
     report, facts = checked
-    joins = bool(facts.choices.new_cluster) or facts.becomes_single_node
-    steps = parts.sequencer.plan(Kind.REBUILD, facts.host, options_of(request, report, facts), joins=joins)
+    is_named = bool(facts.choices.new_cluster)
+    foreseen = (
+        {"joins": True, "is_single_node": not is_named} if is_named or facts.becomes_single_node else {}
+    )
+    steps = parts.sequencer.plan(Kind.REBUILD, facts.host, options_of(request, report, facts), **foreseen)
     return report_view(report, facts, [row.title for row in steps])
 
 

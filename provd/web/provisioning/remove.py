@@ -19,7 +19,7 @@ from provd.provisioning.preflight.choices import (
     password_choice,
 )
 from provd.provisioning.preflight.plan import OperationPlanView, check_views, plan_view
-from provd.provisioning.preflight.run import raise_if_grown
+from provd.provisioning.remove.start import guests_of, losses_of
 from provd.provisioning.wipe.disks import check_idle_and_unprotected, known_disks
 from provd.status.waits import needs_password
 from provd.store import operations, unfinished_steps
@@ -145,22 +145,17 @@ def _as_left(unfinished: UnfinishedStep) -> str:
     return unfinished.message
 
 
-async def require_as_shown(
-    parts: Parts, host: Host, request: RemovalCheckRequest, shown: Sequence[str]
-) -> None:
-    """Raise `OutdatedPlan` if the removal would lose more than its plan has `shown`."""
-    plan = _plan(parts, host, request, *await _removal(parts, host, request))
-    raise_if_grown(plan["as_shown"]["shown_losses"], shown)
-
-
 def _plan(
-    parts: Parts, host: Host, request: RemovalCheckRequest, removal: _Removal, steps: Sequence[str]
+    parts: Parts,
+    host: Host,
+    request: RemovalCheckRequest,
+    removal: _Removal,
+    steps: Sequence[str],
+    losses: Sequence[str],
 ) -> RemovalView:
     name = host.hostname
     problem = removal["problem"]
     disks = parts.store.read(lambda db: known_disks(db, host.id))
-    losses = [f"{name} discards {removal['labels'][guest]}" for guest in removal["lost_guests"]]
-    losses += [f"{name} loses: {disk.described}" for disk in disks if request.wipe]
     plan = plan_view(
         check_views([impossible("host", problem)] if problem else []),
         f"Blocked: {name} cannot be removed now." if problem else f"{name} can be removed.",
@@ -193,10 +188,12 @@ def _what_happens(removal: _Removal, request: RemovalCheckRequest) -> Iterator[s
         yield f"The cluster keeps {', '.join(removal['remaining'])}{votes}."
 
 
-async def _removal(parts: Parts, host: Host, request: RemovalCheckRequest) -> tuple[_Removal, list[str]]:
-    """Return what removing a host would do to its guests, the quorum and provd's records, and its steps.
+async def _removal(
+    parts: Parts, host: Host, request: RemovalCheckRequest
+) -> tuple[_Removal, list[str], list[str]]:
+    """Return what removing a host would do to its guests, the quorum and provd's records.
 
-    If it cannot be removed, `problem` says why.
+    Its steps and its losses follow. If it cannot be removed, `problem` says why.
     """
     view = _Removal(
         hostname=host.hostname,
@@ -211,34 +208,41 @@ async def _removal(parts: Parts, host: Host, request: RemovalCheckRequest) -> tu
     )
     if request.keep:
         busy = parts.store.read(lambda db: operations.busy(db, host) or created_cluster.why_needed(db, host))
-        return {
-            **view,
-            "problem": busy,
-            "member": await parts.provisioning.decommission_starter.is_node(host),
-        }, []
+        return (
+            {
+                **view,
+                "problem": busy,
+                "member": await parts.provisioning.decommission_starter.is_node(host),
+            },
+            [],
+            [],
+        )
     try:
         check_idle_and_unprotected(host, parts.baremetal.protection)
         options, survey = await parts.provisioning.decommission_starter.check(
             host, request.cluster_password, wipe=request.wipe
         )
     except (Conflict, ClusterFailed) as exc:
-        return {**view, "problem": f"{str(exc).removesuffix('.')}."}, []
+        return {**view, "problem": f"{str(exc).removesuffix('.')}."}, [], []
     steps = [row.title for row in parts.sequencer.plan(Kind.DECOMMISSION, host, options)]
+    losses = losses_of(host, options, survey)
     departing = options.cluster_node
     if departing is None or survey is None or survey.cluster is None:
-        return view, steps
-    labels = {guest.id_and_name: guest.label for guest in survey.guests or () if guest.node == departing.name}
+        return view, steps, losses
+    labels = guests_of(options, survey)
     guests = list(labels)
-    if survey.guests is None:
-        guests = ["All guests that provd could not read"]
     rest = survey.cluster.without_node(departing.name)
     moves = options.guests is not Guests.STAY
-    return {
-        **view,
-        "member": True,
-        "moved_guests": guests if moves else [],
-        "lost_guests": [] if moves else guests,
-        "labels": {guest: labels.get(guest, guest) for guest in guests},
-        "remaining": sorted(node.name for node in rest.nodes),
-        "spare_votes": rest.spare_votes(),
-    }, steps
+    return (
+        {
+            **view,
+            "member": True,
+            "moved_guests": guests if moves else [],
+            "lost_guests": [] if moves else guests,
+            "labels": labels,
+            "remaining": sorted(node.name for node in rest.nodes),
+            "spare_votes": rest.spare_votes(),
+        },
+        steps,
+        losses,
+    )

@@ -143,6 +143,13 @@ def _plan(host: Host, listed: GuestTaskList, request: GuestOrders) -> OperationP
         if any(order.action == "replica" and task["needs_word"] for order, task in copies)
         else [],
         changes={"Guests": effects, "Copies": lines},
+        losses={
+            "Lost": [
+                f"{labels.get(order.vmid, order.vmid)} starts without the data of {', '.join(order.without)}."
+                for order in request.guests
+                if order.without
+            ]
+        },
         effect="These guests continue from the state of their backup or replica." if copies else "",
         question="Continue?" if copies else "",
     )
@@ -174,6 +181,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
         """Start guests on the list, restore them from their backups, or start them from their replicas."""
         if dry_run:
             host = parts.app_state.host(host_id)
+            await parts.recovery.rescues.check_orders(host, body)
             return _plan(host, guest_tasks_view(parts, host), body)
         return started(parts, await parts.recovery.rescues.order(host_id, body, g.actor))
 

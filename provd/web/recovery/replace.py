@@ -181,6 +181,15 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
     forecast = with_discarded(facts.newcomer.restoration.forecast, report)
     rows = [row for row in rebuild_rows(facts.newcomer) if not row["label"].startswith("Disk")]
     lockout = _lockout(facts.name, is_last=is_last, is_standalone=is_standalone)
+    consents = dead_node_consents(
+        checks,
+        facts.request,
+        facts.name,
+        old_system_is_off=needs_word,
+        all_nodes_are_off=is_last,
+        lower_expected_votes=lowers_votes,
+    )
+    is_moved = facts.move is not None and not facts.move.has_run_again  # provd has switched it off itself.
     plan = plan_view(
         checks,
         report.message,
@@ -188,14 +197,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
             *(_machine_choices(parts, facts) if facts.request.manual_install is None else ()),
             *_card_choices(facts, used, new_cards),
             *(_disk_choices(report, facts, new_disks) if facts.request.manual_install is None else ()),
-            *dead_node_consents(
-                checks,
-                facts.request,
-                facts.name,
-                old_system_is_off=needs_word,
-                all_nodes_are_off=is_last,
-                lower_expected_votes=lowers_votes,
-            ),
+            *(consent for consent in consents if not (is_moved and consent["value"])),
             *untested_consents(report.checks),
             *password_choices(facts.name, password),
             *([choice("restore", facts.newcomer.restoration.restore)] if facts.config_backup else ()),

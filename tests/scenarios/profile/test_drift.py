@@ -86,7 +86,7 @@ async def test_what_provd_cannot_know_or_change_is_never_a_success(tmp_path):
         for arguments in (["--all"], ["nuc1"], ["nuc1", "--dry-run"]):
             for failed, words in (
                 (await with_profile({"ntpp": ["ntp.lan"]}, *arguments), "ntpp"),
-                (await with_profile({}, *arguments, key="renamed"), "there is no server type"),
+                (await with_profile({}, *arguments, key="renamed"), "is no server type"),
             ):
                 assert failed.status != 0
                 assert words in failed.out + failed.err

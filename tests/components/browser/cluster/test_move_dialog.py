@@ -26,5 +26,6 @@ def test_a_prepared_move_leads_to_a_replacement_without_questions(tmp_path, visi
         open_page(page, f"/hosts/{host['id']}")
         screenshots.observe(page, "move-prepared")
         page.locator("#move-on").click()
-        expect(page.get_by_label("is off, and stays off")).to_be_checked()
+        expect(page.locator("#plan-go")).to_be_enabled()
+        expect(page.get_by_label("is off, and stays off")).to_have_count(0)
         expect(page.locator("#plan-dialog [data-check=move]")).to_be_visible()

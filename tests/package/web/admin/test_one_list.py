@@ -126,7 +126,7 @@ async def test_a_node_that_is_down(tmp_path):
 
 async def test_a_cluster_that_does_not_answer_in_time_is_not_ok(tmp_path, monkeypatch):
     node = f'proxmox: {{existing_node: 127.0.0.1, join_fingerprint: "{FINGERPRINT}", api_port: 1}}\n'
-    monkeypatch.setattr(admin_parts, "REMOTE", 1.1)
+    monkeypatch.setattr(admin_parts, "REMOTE", 0.1)
 
     async def hang(*_, **__):
         await trio.sleep_forever()
@@ -134,7 +134,7 @@ async def test_a_cluster_that_does_not_answer_in_time_is_not_ok(tmp_path, monkey
     monkeypatch.setattr(monitor.ClusterMonitor, "examine", hang)
     async with installation(tmp_path, PASSWORD + NO_PXE + node) as parts:
         report = await run(parts, "/api/doctor")
-        assert [row[1] for row in verdicts(report["checks"]) if row[0] == "cluster"] == ["blocked"]
+        assert [row[1] for row in verdicts(report["checks"]) if row[0] == "cluster"] == ["unknown"]
 
 
 async def test_the_doctor_compares_the_clock_before_the_first_login(tmp_path, monkeypatch):

@@ -45,9 +45,9 @@ def reached(facts: RebuildFacts) -> Check:
         case NoAnswer(reason) if facts.first_node is not None and facts.first_node.id == facts.host.id:
             return unknown(
                 "cluster",
-                f"{facts.name} does not respond: {reason}. A rebuild would not restore its configuration "
-                "backup.",
-                advice=f"If it is dead, run `provd host recover {facts.name}`, which restores that backup.",
+                f"{facts.name} does not respond: {reason}. A rebuild restores no configuration backup.",
+                advice=f"If it is dead, and provd has such a backup, run `provd host recover {facts.name}`. "
+                "Without one, override this check in a rebuild.",
             )
         case NoAnswer(reason):
             return unknown(
@@ -94,7 +94,7 @@ def _of_first_node(facts: RebuildFacts) -> Check:
         f"provd manages {name} as a standalone node, and keeps an SSH key and an API token there. It backs "
         "up its configuration and looks for updates each day. Its accounts can sign in to provd."
         + ("" if is_chosen else " It gets the repository no-subscription, unless its profile names another."),
-        advice=f"To install it without provd's access, first run `provd host edit {name} --cluster none`.",
+        advice=f"To install it without provd's access, first run {_opt_out(facts)}.",
     )
 
 
@@ -108,7 +108,14 @@ def _of_further_node(facts: RebuildFacts, first: Host) -> Check:
         "cluster",
         f"{first.hostname} is in no cluster, so {facts.name} stays standalone, and provd does not manage it.",
         advice=f"To manage both, run `{command}` once {first.hostname} is ready, and install {facts.name} "
-        f"after that. To keep it standalone, run `provd host edit {facts.name} --cluster none`.",
+        f"after that. To keep it standalone, run {_opt_out(facts)}.",
+    )
+
+
+def _opt_out(facts: RebuildFacts) -> str:
+    """Return the command that keeps the host unmanaged. An installation can be about to rename it."""
+    return (
+        f"`provd host edit {facts.host.mac if facts.choices.chooses_system else facts.name} --cluster none`"
     )
 
 
