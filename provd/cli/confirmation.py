@@ -208,8 +208,9 @@ def print_findings(plan: views.OperationPlanView, verbose: bool) -> None:
         return
     passed = sum(check["result"] == "ok" for check in plan["checks"])
     notes = sum(check["routine"] for check in plan["checks"])
-    counts = f"{counted(passed, 'check')} passed" + (f", {counted(notes, 'note')}" if notes else "")
-    print_checks(plan["findings"], f"{counts}. To see all: --verbose", err=True)
+    parts = {f"{counted(passed, 'check')} passed": passed, counted(notes, "note"): notes}
+    counts = ", ".join(words for words, number in parts.items() if number)
+    print_checks(plan["findings"], counts and f"{counts}. To see all: --verbose", err=True)
 
 
 def print_lists(sections: Mapping[str, Iterable[str]], *, err: bool) -> None:

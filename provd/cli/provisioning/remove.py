@@ -1,6 +1,6 @@
 """The command that removes a host."""
 
-from typing import cast, override
+from typing import override
 
 import click
 
@@ -62,7 +62,5 @@ class _Removal(Draft[views.RemovalView]):
     @override
     def start[Started](self, started: type[Started]) -> Started:
         body = {"cluster_password": self.request["cluster_password"], **self.plan["as_shown"]}
-        return cast(
-            "Started",
-            self.client.request("DELETE", self.path.removesuffix("/removal-check"), body, **self.query),
-        )
+        path = self.path.removesuffix("/removal-check")
+        return self.client.request("DELETE", path, body, returns=started, **self.query)

@@ -15,9 +15,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Guests, Kind, UnfinishedStep
 from provd.domain.text.secrets import Secret
 from provd.parts import Parts
-from provd.provisioning.preflight.choices import (
-    password_choice,
-)
+from provd.provisioning.preflight.choices import password_choice
 from provd.provisioning.preflight.plan import OperationPlanView, check_views, plan_view
 from provd.provisioning.remove.start import guests_of, losses_of
 from provd.provisioning.wipe.disks import check_idle_and_unprotected, known_disks
@@ -77,7 +75,7 @@ def blueprint(parts: Parts) -> Blueprint:
         await check_password(parts, host_id, body.cluster_password)
         host = parts.app_state.host(host_id)
         name = host.hostname
-        plan = _plan(parts, host, body, *await _removal(parts, host, body))
+        plan = await _check(parts, host, body)
         query = "cluster=keep" if body.keep else "cluster=remove" + (f"&wipe={name}" if body.wipe else "")
         return await show_plan(
             plan,
@@ -150,8 +148,8 @@ def _plan(
     host: Host,
     request: RemovalCheckRequest,
     removal: _Removal,
-    steps: Sequence[str],
-    losses: Sequence[str],
+    steps: Sequence[str] = (),
+    losses: Sequence[str] = (),
 ) -> RemovalView:
     name = host.hostname
     problem = removal["problem"]
@@ -188,12 +186,10 @@ def _what_happens(removal: _Removal, request: RemovalCheckRequest) -> Iterator[s
         yield f"The cluster keeps {', '.join(removal['remaining'])}{votes}."
 
 
-async def _removal(
-    parts: Parts, host: Host, request: RemovalCheckRequest
-) -> tuple[_Removal, list[str], list[str]]:
+async def _check(parts: Parts, host: Host, request: RemovalCheckRequest) -> RemovalView:
     """Return what removing a host would do to its guests, the quorum and provd's records.
 
-    Its steps and its losses follow. If it cannot be removed, `problem` says why.
+    If it cannot be removed, `problem` says why.
     """
     view = _Removal(
         hostname=host.hostname,
@@ -208,41 +204,30 @@ async def _removal(
     )
     if request.keep:
         busy = parts.store.read(lambda db: operations.busy(db, host) or created_cluster.why_needed(db, host))
-        return (
-            {
-                **view,
-                "problem": busy,
-                "member": await parts.provisioning.decommission_starter.is_node(host),
-            },
-            [],
-            [],
-        )
+        is_member = await parts.provisioning.decommission_starter.is_node(host)
+        return _plan(parts, host, request, {**view, "problem": busy, "member": is_member})
     try:
         check_idle_and_unprotected(host, parts.baremetal.protection)
         options, survey = await parts.provisioning.decommission_starter.check(
             host, request.cluster_password, wipe=request.wipe
         )
     except (Conflict, ClusterFailed) as exc:
-        return {**view, "problem": f"{str(exc).removesuffix('.')}."}, [], []
+        return _plan(parts, host, request, {**view, "problem": f"{str(exc).removesuffix('.')}."})
     steps = [row.title for row in parts.sequencer.plan(Kind.DECOMMISSION, host, options)]
     losses = losses_of(host, options, survey)
     departing = options.cluster_node
     if departing is None or survey is None or survey.cluster is None:
-        return view, steps, losses
+        return _plan(parts, host, request, view, steps, losses)
     labels = guests_of(options, survey)
     guests = list(labels)
     rest = survey.cluster.without_node(departing.name)
     moves = options.guests is not Guests.STAY
-    return (
-        {
-            **view,
-            "member": True,
-            "moved_guests": guests if moves else [],
-            "lost_guests": [] if moves else guests,
-            "labels": labels,
-            "remaining": sorted(node.name for node in rest.nodes),
-            "spare_votes": rest.spare_votes(),
-        },
-        steps,
-        losses,
-    )
+    view |= {
+        "member": True,
+        "moved_guests": guests if moves else [],
+        "lost_guests": [] if moves else guests,
+        "labels": labels,
+        "remaining": sorted(node.name for node in rest.nodes),
+        "spare_votes": rest.spare_votes(),
+    }
+    return _plan(parts, host, request, view, steps, losses)

@@ -1,16 +1,21 @@
 """Each channel gets the same plan, and what starts is what was shown."""
 
 import json
+import re
 from pathlib import Path
+from types import SimpleNamespace
 
 from package.web.page_lab import Page
 from provd.domain.text.channels import Channel, in_words_of
 from scenarios.cases.case_file import read_case
 from scenarios.cases.dead_node import after_death
 from scenarios.cases.past_operations import kinds
+from scenarios.cases.terminal import Terminal
 from scenarios.cases.three_nodes import connected
 from scenarios.homelabs.owner import Owner
+from scenarios.selftest.bench import Bench
 from support.daemon.command import Answer
+from support.daemon.world import open_world
 
 REQUESTS = {
     "host rebuild pve3": "{host}/rebuild",
@@ -21,6 +26,8 @@ REQUESTS = {
 }
 CONTROL = read_case(Path(__file__).with_name("control.yaml"))
 ROLLOUTS = ("/api/cluster/restart", "/api/cluster/renewal")
+CREATE = "/api/cluster/create"
+STANDALONE = {"cluster": "none"}
 MAY_RESTART = {"restart_guests": True}
 
 
@@ -58,8 +65,10 @@ async def assert_one_plan(terminal, line, path, request, *answers, is_asked=True
     url = path if path.endswith("-check") else f"{path}?dry_run=true"
     plan = await world.call("POST", url, request)
     of_script = await terminal.read(f"{line} --dry-run")
-    for field in ("changes", "losses", "effect", "question", "as_shown"):
-        assert of_script[field] == plan[field], line
+    pairs = zip(of_script, plan["hosts"], strict=True) if isinstance(of_script, list) else [(of_script, plan)]
+    for pair in pairs:
+        for field in ("changes", "losses", "effect", "question", "as_shown"):
+            assert squeezed(str(pair[0][field])) == squeezed(str(pair[1][field])), line
     form = await world.client.post(url, json=request, headers={"X-Fragment": "plan"})
     page = Page(form.text)
     assert json.loads(page.by_id("plan-form")["data-shown"]).items() >= plan["as_shown"].items(), line
@@ -72,7 +81,8 @@ async def assert_one_plan(terminal, line, path, request, *answers, is_asked=True
 
 
 def squeezed(text):
-    return "".join(text.replace("`", "").split())
+    """The text without spaces, and without the ages that grow between two plans."""
+    return "".join(re.sub(r"`|\d+ (s|min)\b", "", text).split())
 
 
 async def test_each_channel_gets_the_same_plan(tmp_path):
@@ -89,6 +99,7 @@ async def test_each_channel_gets_the_same_plan(tmp_path):
             request = MAY_RESTART | ({"keep_root_password": True} if options else {})
             await assert_one_plan(terminal, f"{line} --restart-guests{options}", path, request)
         for line, path, request in (
+            ("cluster restart --restart-guests", "/api/cluster/restart", MAY_RESTART),
             ("host update pve3 --restart-guests", f"{host}/update", MAY_RESTART),
             ("host apply-profile pve3", f"{host}/apply-profile", {}),
             ("host remove pve3 --cluster keep", f"{host}/removal-check", {"keep": True}),
@@ -122,6 +133,34 @@ async def test_each_channel_gets_the_same_plan_for_a_dead_node(tmp_path):
         nodes = {guest.vmid: guest.node for guest in world.cluster.read().guests}
         assert plan["as_shown"]["guests"]
         assert all(nodes[guest["vmid"]] == guest["target"] for guest in plan["as_shown"]["guests"])
+
+        await terminal.replace((), takes_all_offers=False)
+        await assert_one_plan(terminal, "host return pve1", f"{host}/return", {})
+
+
+async def test_each_channel_gets_the_same_plan_without_a_cluster(tmp_path):
+    async with open_world(tmp_path, nodes=0, trusted=True) as world:
+        await world.start()
+        terminal = Terminal(SimpleNamespace(world=world))
+        await world.register(world.machine(2), hostname="two")
+        request = {"name": "home", "hosts": [1], "subscription": False}
+        await assert_one_plan(terminal, "cluster create home two --no-subscription", CREATE, request)
+        machine = world.machine(1)
+        operation = await world.rebuild(await world.register(machine, hostname="one", options=STANDALONE))
+        world.power_on(machine)
+        await world.until_over(operation)
+        await assert_one_plan(terminal, "host erase one", "/api/hosts/2/wipe", {"hostname": "one"})
+
+
+async def test_each_channel_gets_the_same_plan_for_a_test_a_removal_and_a_repair(tmp_path):
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
+        await Bench(world, world.hypervisor()).start()
+        terminal = Terminal(SimpleNamespace(world=world))
+        await assert_one_plan(terminal, "selftest pve3", "/api/selftests", {"like": "pve3"})
+        await assert_one_plan(terminal, "host remove pve3 --cluster remove", "/api/hosts/1/removal-check", {})
+        world.set_faults(corosync_fails=True)
+        host, _ = await world.whole_rebuild(world.machine(4))
+        await assert_one_plan(terminal, f"host repair {host['hostname']}", "/api/hosts/2/repair", {})
 
 
 async def test_a_profile_is_applied_at_a_terminal_only_after_a_yes(tmp_path):

@@ -38,7 +38,9 @@ async def test_the_proposed_command_installs_a_mirror_like_the_members(world: Wo
     assert command == "host install new --filesystem zfs --raid raid1 --disk S6B0NX1 --disk S6B0NX2"
 
     asked = await provd(*shlex.split(command), config=world.lab.configuration)
-    question = " ".join(asked.err.split()).partition("This installs new with ZFS mirror on 2 disks.")[2]
+    plan, _, question = " ".join(asked.err.split()).rpartition("This erases")
+    assert "ZFS mirror on 2 disks" in plan, plan
+    assert "0 checks passed" not in plan
     assert [f"S6B0NX{n}" in question for n in range(4)] == [False, True, True, False]
 
     done = await provd(*shlex.split(command), "--yes", "--wait", config=world.lab.configuration)
@@ -88,7 +90,7 @@ async def test_wrong_choices_are_shown_before_the_start(world: World) -> None:
     # The command asks no question to which yes would be refused.
     for words, status, reason in (
         (("--name", "pve1"), 2, "another machine is called pve1"),
-        (("--filesystem", "zfs", "--raid", "raid1"), 3, "cannot be installed like this"),
+        (("--filesystem", "zfs", "--raid", "raid1"), 3, "needs at least 2 disks"),
         (("--disk", "/dev/nvme1n1"), 2, "no disk has the key /dev/nvme1n1"),
     ):
         refused = await provd("host", "install", "new", *words, config=world.lab.configuration)
@@ -188,7 +190,7 @@ async def test_the_checks_are_about_the_new_name(tmp_path) -> None:
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=102, node="new"))
         asked = await provd("host", "install", "new", "--name", "pve9", config=world.lab.configuration)
-        assert "This installs pve9" in asked.err, asked.err
+        assert "of pve9. Continue?" in asked.err, asked.err
         assert "102" not in asked.err, asked.err
 
 
