@@ -24,7 +24,6 @@ from provd.cli.output import (
     wrapped_text,
 )
 from provd.cli.words import guest_label
-from provd.domain.text.wording import counted
 
 _COLOURS = {"comes": "green", "needs_consent": "yellow", "cannot_come": "red"}
 
@@ -233,7 +232,13 @@ def start_rescue(
     has_old_data = any(old["vmid"] not in staying for old in plan.get("old_data", ()))
     if not (coming or has_old_data or plan["needs_lower_votes"]):
         return None
-    confirm(_question(plan, coming, asks_whether_off="old_system_is_off" in asked), yes)
+    question = plan["question"]
+    if "old_system_is_off" in asked:
+        question = (
+            "A node that has only lost its network still runs its guests, and a guest that runs twice "
+            f"destroys its disks.\nIs {plan['hostname']} off, does it stay off, and may provd begin?"
+        )
+    confirm(f"{plan['effect']}\n{question}", yes)
     return client.post(path, _request(plan, accepts=accepts), returns=views.OperationView)
 
 
@@ -249,38 +254,6 @@ def _request(plan: views.RescueView, *, accepts: bool) -> views.ConfirmationView
     """
     shown = plan["confirmation"]
     return shown if accepts else shown | {"guests": [guest | {"without": []} for guest in shown["guests"]]}
-
-
-def _question(
-    plan: views.RescueView, coming: Sequence[views.PlannedGuestView], *, asks_whether_off: bool
-) -> str:
-    """Return the confirmation question of a rescue, with its effects and what each guest comes without.
-
-    With `asks_whether_off`, it also asks to confirm that the dead node is off and stays off.
-    """
-    effects = ["lowers the expected votes"] if plan["needs_lower_votes"] else []
-    if coming:
-        effects.append(f"rescues {counted(coming, 'guest')}")
-    for verb, is_kept in (("keeps", True), ("discards", False)):
-        if guests := [old for old in plan.get("old_data", ()) if old["is_kept"] == is_kept]:
-            effects.append(f"{verb} the old data of {counted(guests, 'guest')}")
-    sentences = [f"This {', and '.join(effects)}."]
-    sentences += [
-        f"{guest_label(guest)} comes without {', '.join(loss['key'] for loss in guest['losses'])}."
-        for guest in coming
-        if guest["losses"]
-    ]
-    sentences += [
-        f"{guest_label(guest)} gets an old backup, although its replica is newer."
-        for guest in with_outdated_backup(plan)
-    ]
-    if not asks_whether_off:
-        return "\n".join([*sentences, "Continue?"])
-    risk = (
-        "A node that has only lost its network still runs its guests, "
-        "and a guest that runs twice destroys its disks."
-    )
-    return "\n".join([*sentences, risk, f"Is {plan['hostname']} off, does it stay off, and may provd begin?"])
 
 
 def _left_behind(plan: views.RescueView, *, accepts: bool) -> Iterator[str]:

@@ -169,7 +169,7 @@ def rescue_view(plan: RescuePlan) -> RescueView:
     discards = [choice("discard_old_data", plan.request.discard_old_data, label=label)]
     choices = [*consents, *(discards if any(old.can_discard for old in plan.old_data) else ())]
     return {
-        **plan_view(checks, _conclusion(plan), choices=choices, as_shown=confirmation),
+        **plan_view(checks, _conclusion(plan), choices=choices, effect=_effect(plan), as_shown=confirmation),
         "overridable": False,
         "hostname": plan.node,
         "verdict": Result.BLOCKED if plan.is_blocked else unless_blocked,
@@ -211,6 +211,28 @@ def _conclusion(plan: RescuePlan) -> str:
         verb = "discards" if plan.request.discard_old_data else "keeps"
         sentences.append(f"The rescue {verb} the old data of {counted(plan.old_data, 'guest')}.")
     return " ".join(filter(None, sentences)) or f"No guest of {plan.node} is left to rescue."
+
+
+def _effect(plan: RescuePlan) -> str:
+    """Return what a rescue does, and what each guest comes without. It is empty if there is nothing to do."""
+    effects = ["lowers the expected votes"] if plan.lowers_votes else []
+    if coming := [guest for guest in plan.guests if guest.verdict in (Verdict.COMES, Verdict.NEEDS_CONSENT)]:
+        effects.append(f"rescues {counted(coming, 'guest')}")
+    for verb, is_kept in (("keeps", True), ("discards", False)):
+        if guests := [old for old in plan.old_data if old.is_kept == is_kept]:
+            effects.append(f"{verb} the old data of {counted(guests, 'guest')}")
+    sentences = [f"This {', and '.join(effects)}."] if effects else []
+    sentences += [
+        f"{guest.label} comes without {', '.join(loss.key for loss in guest.losses)}."
+        for guest in coming
+        if guest.losses
+    ]
+    sentences += [
+        f"{guest.label} gets an old backup, although its replica is newer."
+        for guest in plan.guests
+        if guest.has_outdated_backup
+    ]
+    return "\n".join(sentences)
 
 
 def _button(plan: RescuePlan) -> str:

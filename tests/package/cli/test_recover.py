@@ -87,7 +87,7 @@ def test_a_confirmation_ends_when_the_node_was_online_meanwhile(monkeypatch, out
     monkeypatch.setattr(Recovery, "_follow", Mock())
     monkeypatch.setattr(replace.Replacement, "show", lambda draft: shown.update(draft.request))
     monkeypatch.setattr(replace.Replacement, "start", starts)
-    run = recovery(Mock(get=lambda *_, **__: {"off_at": None}, post=lambda *_, **__: PLAN))
+    run = recovery(Mock(get=lambda *_, **__: {"off_at": None}, request=lambda *_, **__: PLAN))
     run.consents["old_system_is_off"] = True
     run._was_back()
     if outages == "AAB":
@@ -105,9 +105,9 @@ def test_it_declines_no_replica_for_the_guests_that_it_has_chosen(monkeypatch):
     monkeypatch.setattr(Recovery, "_next_step", lambda _: answer("replace", "offline"))
     monkeypatch.setattr(Recovery, "_follow", Mock())
     monkeypatch.setattr(replace.Replacement, "show", Mock())
-    client = Mock(get=lambda *_, **__: {"off_at": None}, post=Mock(return_value=report))
+    client = Mock(get=lambda *_, **__: {"off_at": None}, request=Mock(return_value=report))
     recovery(client)._replace(answer("replace", "offline"))
-    assert client.post.call_args.args[1]["newer_replicas"] == {}
+    assert client.request.call_args.args[2]["newer_replicas"] == {}
 
 
 @pytest.mark.parametrize(

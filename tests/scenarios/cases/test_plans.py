@@ -59,7 +59,7 @@ async def test_no_start_interrupts_a_guest_that_its_plan_has_not_named(tmp_path)
         await world.call("POST", f"{host}/restart", MAY_RESTART | plan["as_shown"], expect=202)
 
 
-async def assert_one_plan(terminal, line, path, request, *answers, is_asked=True):
+async def assert_one_plan(terminal, line, path, request):
     """The API, the page, a script and a terminal get the same plan for the command `line`."""
     world = terminal.site.world
     url = path if path.endswith("-check") else f"{path}?dry_run=true"
@@ -74,8 +74,8 @@ async def assert_one_plan(terminal, line, path, request, *answers, is_asked=True
     assert json.loads(page.by_id("plan-form")["data-shown"]).items() >= plan["as_shown"].items(), line
     texts = [plan["effect"], *(text for lines in plan["losses"].values() for text in lines)]
     assert all(squeezed(in_words_of(Channel.PAGE, text)) in squeezed(page.text) for text in texts), line
-    if plan["question"] and is_asked:
-        status, said = await terminal.converse(line, *answers, Answer(plan["question"], "n"))
+    if plan["question"]:
+        status, said = await terminal.converse(line, Answer(plan["question"], "n"))
         assert status == 130, said
         assert all(squeezed(in_words_of(Channel.COMMAND, text)) in squeezed(said) for text in texts), said
 
@@ -119,9 +119,7 @@ async def test_each_channel_gets_the_same_plan_for_a_dead_node(tmp_path):
         world = terminal.site.world
         host = f"/api/hosts/{(await terminal.read('host show pve1'))['id']}"
         is_off = {"old_system_is_off": True}
-        await assert_one_plan(
-            terminal, "host rescue pve1 --old-system-is-off", f"{host}/rescue", is_off, is_asked=False
-        )
+        await assert_one_plan(terminal, "host rescue pve1 --old-system-is-off", f"{host}/rescue", is_off)
         request = is_off | {"keep_root_password": True, "restore_guests": []}
         await assert_one_plan(
             terminal, "host replace pve1 --old-system-is-off --keep-root-password", f"{host}/replace", request
