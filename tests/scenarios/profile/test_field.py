@@ -173,7 +173,9 @@ async def test_the_plan_names_each_obstacle_of_a_pool_and_the_pages_show_the_poo
         inspection = await world.call("POST", f"{path}/inspect", expect=202)
         world.power_on(machine)
         await world.until_over(inspection)
-        assert "Nobody has confirmed the disks" in await warnings(tank)
+        assert await warnings(tank) == ""
+        plan = await world.call("POST", f"{path}/rebuild?dry_run=true")
+        assert (plan["as_shown"]["pool_disks"], "DATA4" in plan["effect"]) == (["DATA4"], True)
         assert "differ in size" in await warnings(tank | {"raid": "raid1", "disks": ["largest hdd"] * 2})
         assert "storage nvme is lvmthin nvme/data. Use another `id`" in await warnings(thin)
         assert "needs the ZFS pool tank, which provd found on no disk" in await warnings(vms)

@@ -63,8 +63,8 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
             "--accept-missing",
             "--wait",
             answers=[
-                Answer("continue from the state of their backup", "y"),
                 Answer("Is the old system off", "y"),
+                Answer("continue from the state of their backup", "y"),
             ],
             config=world.lab.configuration,
         )
