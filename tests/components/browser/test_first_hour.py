@@ -38,10 +38,13 @@ def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, scr
         def look(name):
             if name == "add":
                 typed = page.get_by_label("To erase, type pve2")
-                page.get_by_label("ZFS pool <b>tank</b>").check()
+                blank, used = page.get_by_label("Blank"), page.get_by_label("ZFS pool <b>tank</b>")
+                blank.uncheck()
+                used.check()
                 expect(typed).to_be_visible()
                 screenshots.observe(page, "first hour: a disk with data")
-                page.get_by_label("Blank").check()
+                used.uncheck()
+                blank.check()
                 expect(typed).to_be_hidden()
             elif name == "fingerprint" or screenshots.all_pages:
                 screenshots.observe(page, f"first hour: {name}")
