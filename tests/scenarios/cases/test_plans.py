@@ -5,6 +5,7 @@ import re
 from pathlib import Path
 from types import SimpleNamespace
 
+from deploy.lab.cluster.state import Guest
 from package.web.page_lab import Page
 from provd.domain.text.channels import Channel, in_words_of
 from scenarios.cases.case_file import read_case
@@ -12,6 +13,7 @@ from scenarios.cases.dead_node import after_death
 from scenarios.cases.past_operations import kinds
 from scenarios.cases.terminal import Terminal
 from scenarios.cases.three_nodes import connected
+from scenarios.cluster.clusters import cluster_with
 from scenarios.homelabs.owner import Owner
 from scenarios.selftest.bench import Bench
 from support.daemon.command import Answer
@@ -48,11 +50,6 @@ async def test_no_start_interrupts_a_guest_that_its_plan_has_not_named(tmp_path)
             assert refusal["outdated"]
             assert "New: pve3 interrupts CT 113 (test)." in refusal["detail"]
         assert await kinds(terminal) == []
-
-        removal = await world.call(
-            "DELETE", f"{host}?cluster=remove&wipe=pve3", {"shown_losses": []}, expect=409
-        )
-        assert removal["outdated"]
 
         plan = await world.call("POST", f"{host}/restart?dry_run=true", MAY_RESTART)
         await owner.type_at("pve3", "pct shutdown 113")
@@ -172,3 +169,14 @@ async def test_a_profile_is_applied_at_a_terminal_only_after_a_yes(tmp_path):
         answer = Answer("Apply the profile to pve3?", "y")
         assert (await terminal.converse("host apply-profile pve3 --wait", answer))[0] == 0
         assert (await terminal.run("host apply-profile pve3 --dry-run"))[0] == 0
+
+
+async def test_no_removal_discards_a_guest_that_its_plan_has_not_named(tmp_path):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], _):
+        plan = await world.call("POST", "/api/hosts/1/removal-check", {})
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve3", name="new"))
+        await world.power_off(machine)
+        refusal = await world.call("DELETE", "/api/hosts/1?cluster=remove", plan["as_shown"], expect=409)
+        assert "New: pve3 discards VM 100 (new)" in refusal["detail"], refusal
+        assert refusal["outdated"]
