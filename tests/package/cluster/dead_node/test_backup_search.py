@@ -16,6 +16,7 @@ from provd.cluster.dead_node import backup_search
 from provd.cluster.dead_node.guests import RecoveryReader
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder, finding_of
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests, InfrastructureRole, Service
+from provd.provisioning.preflight.plan import plan_view
 from provd.proxmox.read.guest_config import GuestConfig
 
 FOREIGN = SAVED.replace("aaaa", "bbbb")
@@ -171,10 +172,11 @@ async def test_the_advised_command_chooses_a_backup_with_another_uid(site, monke
     client.post.return_value = {
         "guests": [task | {"came_without": [], "replica_lacks": [], "backup_lacks": []}]
     }
-    monkeypatch.setattr(guests_cli, "finish", Mock())
+    client.request.return_value = plan_view([], "")
+    monkeypatch.setattr("provd.cli.confirmation.finish", Mock())
     result = CliRunner().invoke(guests_cli.guests, [*shlex.split(words), "-y"], obj=client)
     assert result.exit_code == 0, result.output
-    [sent] = client.post.call_args.args[1]["guests"]
+    [sent] = client.request.call_args.args[2]["guests"]
     order = GuestOrder(**sent | {"action": GuestAction(sent["action"])})
     assert finding_of(found).accepts(order.action, order.backup)
     assert not finding_of(found).accepts(order.action)
