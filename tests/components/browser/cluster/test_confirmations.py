@@ -64,4 +64,4 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
             "xfs instead of ext4",
             "no votes to spare",
         ):
-            expect(dialog.get_by_text(text)).to_be_visible()
+            expect(dialog.get_by_text(text).first).to_be_visible()
